@@ -39,6 +39,7 @@ public final class LeaseSpec {
         private Map<String, String> attributes = Map.of();
         private Duration minimumHold = Duration.ZERO;
         private Duration lockDelay = Duration.ZERO;
+        private boolean waitsOutDeadHolder;
         private Consumer<LeaseRecord> onHeldByOther = record -> {};
 
         private Values(String key) {
@@ -57,6 +58,7 @@ public final class LeaseSpec {
         copy.attributes = values.attributes;
         copy.minimumHold = values.minimumHold;
         copy.lockDelay = values.lockDelay;
+        copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
         copy.onHeldByOther = values.onHeldByOther;
         change.accept(copy);
         return new LeaseSpec(copy);
@@ -198,6 +200,21 @@ public final class LeaseSpec {
     }
 
     /**
+     * Lets a call stay beyond its timeout, also {@code tryAcquire}, if the holder seems to be dead. Set this for callers that come once, such as
+     * functions, batch jobs and nightly runs. A client takes a key over only after the holder was silent for its ttl. Where the store does not tell
+     * how old a record is, a process has to see that itself, and a process that asks once never would.
+     *
+     * <p>The wall clocks only decide whether the call stays: it does if the lease should have ended by now. It ends with a refusal as soon as the
+     * holder sends a heartbeat or another client is granted the key. Otherwise it gets the key after the holder's ttl, and after one more if an
+     * operator has named a successor that does not come.
+     *
+     * <p>The rest of a {@link #minimumHold} has no holder. If it should have ended and the store cannot tell, the call stays for its own ttl at most.
+     */
+    public LeaseSpec waitOutDeadHolder() {
+        return with(values -> values.waitsOutDeadHolder = true);
+    }
+
+    /**
      * Adds a listener that is told whom the caller waits for, each time that a try finds the key held by somebody else.
      *
      * @param listener gets the record that names the holder. It runs on the thread that tries and must not block; an exception ends the call
@@ -247,6 +264,11 @@ public final class LeaseSpec {
 
     public Duration lockDelay() {
         return values.lockDelay;
+    }
+
+    /** Whether {@link #waitOutDeadHolder} was set. */
+    public boolean waitsOutDeadHolder() {
+        return values.waitsOutDeadHolder;
     }
 
     public Consumer<LeaseRecord> onHeldByOther() {

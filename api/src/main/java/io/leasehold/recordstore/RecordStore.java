@@ -99,14 +99,15 @@ public interface RecordStore extends AutoCloseable {
         private static final long MISSED_GRANTS = 1_000_000;
 
         /** The least generation of the next grant in this life. */
-        long leastGeneration(LeaseRecord last) {
+        public long leastGeneration(LeaseRecord last) {
             if (id.isEmpty()) {
                 return floor;
             }
             return last.incarnation().equals(id) ? 1 : Math.max(floor, last.generation() + MISSED_GRANTS);
         }
 
-        LeaseRecord sign(LeaseRecord granted) {
+        /** Names this life in the record of a grant. */
+        public LeaseRecord sign(LeaseRecord granted) {
             return equals(ENDLESS)
                     ? granted
                     : granted.toBuilder().incarnation(id).build();

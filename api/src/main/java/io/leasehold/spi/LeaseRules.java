@@ -462,6 +462,30 @@ public final class LeaseRules {
     }
 
     /**
+     * What a contender must see unchanged until a lease, a reservation or a session is over. Only the holder's own writes change it, and a new grant.
+     *
+     * @return a short text; empty if the key is free for everybody
+     */
+    public static Optional<String> signOfLife(LeaseRecord record) {
+        if (record.namesLease()) {
+            return record.leaseId().map(id -> "lease " + id + " beat " + record.beat());
+        }
+        if (record.key().startsWith(LeaseAdmin.SESSIONS)) {
+            return Optional.of("session beat " + record.generation());
+        }
+        return record.reservedFor().map(successor -> "after " + record.generation() + " for " + successor);
+    }
+
+    /**
+     * Whether a write only comes from a bystander, such as a waiter that joins or leaves. A store that tells ages then lets the age go on, so that
+     * nobody but the holder can put off an expiry.
+     */
+    public static boolean keepsAge(LeaseRecord before, LeaseRecord after) {
+        Optional<String> sign = signOfLife(before);
+        return sign.isPresent() && sign.equals(signOfLife(after));
+    }
+
+    /**
      * Whether the record of a key may be deleted when nobody holds the key. A term that was raised is never forgotten: else a client with a
      * lower term could hold the key again. Nor is a very high generation, because all new keys would begin above it.
      *

@@ -1,0 +1,38 @@
+package io.leasehold.client;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseProvider;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderTraits;
+import java.util.random.RandomGenerator;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
+
+import io.leasehold.simulation.ClientCode;
+
+/** Gives the simulation what is private to this package. It is loaded once for each build that takes part. */
+public final class SimulatedClientCode implements ClientCode {
+
+    @Override
+    public LeaseClient.Builder client(RandomGenerator random) {
+        return new EngineBuilder().random(random);
+    }
+
+    @Override
+    public LeaseProvider provider(
+            RecordStore store, ProviderContext context, ProviderTraits traits, boolean createsFirst) {
+        RecordStoreProvider.Builder builder =
+                RecordStoreProvider.over(store, context).traits(traits);
+        return (createsFirst ? builder.createFirst() : builder).build();
+    }
+
+    @Override
+    public void close(LeaseClient client, Consumer<Runnable> lastStep) {
+        Engine engine = (Engine) client;
+        engine.beginClose().ifPresent(freed -> {
+            CompletableFuture<Void> unused = freed.thenRun(() -> lastStep.accept(engine::endClose));
+        });
+    }
+}

@@ -1,0 +1,131 @@
+package io.leasehold.simulation;
+
+import java.io.IOException;
+
+import java.util.ArrayList;
+import java.io.ByteArrayOutputStream;
+import java.util.stream.Collectors;
+import java.nio.file.Files;
+import java.io.InputStream;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.nio.charset.StandardCharsets;
+import javax.tools.ToolProvider;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.client.SimulatedClientCode;
+
+/**
+ * Compiles and loads other versions of the client and the protocol. The public API and the stores stay today's, so several versions can meet in one
+ * world.
+ */
+final class Builds {
+
+    static final ClientCode TODAY = new SimulatedClientCode();
+
+    private static final Path REPOSITORY = Path.of("../..");
+    private static final String SOURCES = "api/src/main/java/io/leasehold/";
+
+    /** The classes that each build has for itself. */
+    private static final Pattern OWN =
+            Pattern.compile("io\\.leasehold\\.(client\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
+
+    private Builds() {}
+
+    /** Today's code with one passage replaced. White space does not count. */
+    static ClientCode mutated(String file, String right, String wrong, Path directory) throws IOException {
+        String source = mutatedSource(file, right, wrong);
+        return load(List.of(write(directory, file, source)), directory);
+    }
+
+    static String mutatedSource(String file, String right, String wrong) throws IOException {
+        String source = Files.readString(REPOSITORY.resolve(SOURCES + file));
+        Pattern passage = Pattern.compile(Pattern.compile("\\w+|\\S")
+                .matcher(right)
+                .results()
+                .map(token -> Pattern.quote(token.group()))
+                .collect(Collectors.joining("\\s*")));
+        assertThat(passage.matcher(source).results().count())
+                .as("how often %s has '%s'", file, right)
+                .isOne();
+        return passage.matcher(source).replaceFirst(Matcher.quoteReplacement(wrong));
+    }
+
+    /** The code of a commit, which the clone must have. */
+    static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
+        List<Path> files = new ArrayList<>();
+        for (String path : git("ls-tree", "-r", "--name-only", commit, SOURCES).lines().toList()) {
+            String file = path.substring(SOURCES.length());
+            String name = "io.leasehold." + file.replace(".java", "").replace('/', '.');
+            if (OWN.matcher(name).matches() && !file.endsWith("package-info.java")) {
+                files.add(write(directory, file, git("show", commit + ":" + path)));
+            }
+        }
+        return load(files, directory);
+    }
+
+    private static String git(String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("git", "-C", REPOSITORY.toString()));
+        command.addAll(List.of(arguments));
+        Process git = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(git.waitFor()).as("%s: %s", command, output).isZero();
+        return output;
+    }
+
+    private static Path write(Path directory, String file, String source) throws IOException {
+        Path path = directory.resolve(file);
+        Files.createDirectories(path.getParent());
+        return Files.writeString(path, source);
+    }
+
+    private static ClientCode load(List<Path> sources, Path directory) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "-proc:none", "-nowarn", "-cp", System.getProperty("java.class.path"), "-d", directory.toString()));
+        sources.forEach(source -> arguments.add(source.toString()));
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        int status = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments.toArray(String[]::new));
+        assertThat(status).as(errors.toString(StandardCharsets.UTF_8)).isZero();
+        try {
+            return new OwnClassesFirst(directory)
+                    .loadClass(SimulatedClientCode.class.getName())
+                    .asSubclass(ClientCode.class)
+                    .getConstructor()
+                    .newInstance();
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the build cannot be loaded", e);
+        }
+    }
+
+    /** Takes a class of the build from the directory, or else today's bytes of it. */
+    private static final class OwnClassesFirst extends ClassLoader {
+        private final Path directory;
+
+        OwnClassesFirst(Path directory) {
+            super(Builds.class.getClassLoader());
+            this.directory = directory;
+        }
+
+        @Override
+        protected synchronized Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            if (!OWN.matcher(name).matches()) {
+                return super.loadClass(name, resolve);
+            }
+            Class<?> loaded = findLoadedClass(name);
+            if (loaded != null) {
+                return loaded;
+            }
+            String file = name.replace('.', '/') + ".class";
+            Path compiled = directory.resolve(file);
+            try (InputStream in =
+                    Files.exists(compiled) ? Files.newInputStream(compiled) : getParent().getResourceAsStream(file)) {
+                byte[] bytes = in.readAllBytes();
+                return defineClass(name, bytes, 0, bytes.length);
+            } catch (IOException e) {
+                throw new ClassNotFoundException(name, e);
+            }
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package io.leasehold.simulation;
+
+import java.io.IOException;
+
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.time.Duration;
+import io.leasehold.LeaseRecord;
+import java.util.List;
+import java.util.Optional;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.spi.ServerLife;
+import java.util.function.Supplier;
+import io.leasehold.Watch;
+
+import io.leasehold.simulation.Network.Leg;
+import io.leasehold.simulation.Network.Message;
+import io.leasehold.simulation.Scenario.Notifies;
+import io.leasehold.simulation.Server.Row;
+
+/** The store as one machine reaches it. Each call blocks in virtual time until its answer or its timeout. */
+final class Connection implements RecordStore {
+
+    private final World world;
+    private final Server server;
+    private final Scenario scenario;
+    private final Machine machine;
+    private final ServerLife life;
+    private final List<Watch> watches = new ArrayList<>();
+
+    Connection(World world, Machine machine) {
+        this.world = world;
+        this.server = world.server;
+        this.scenario = world.scenario;
+        this.machine = machine;
+        this.life = new ServerLife(machine);
+        life.tells(server.epoch(), server.micros());
+    }
+
+    @Override
+    public Optional<Stored> read(String key, Duration timeout) throws IOException {
+        return call("read", timeout, () -> server.row(key)).map(this::withAge);
+    }
+
+    private Stored withAge(Row row) {
+        Duration age = scenario.hasAges ? life.age(row.epoch(), row.writtenMicros()) : Duration.ZERO;
+        return new Stored(row.record(), row.versionWithNote(), age);
+    }
+
+    @Override
+    public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
+            throws IOException {
+        return write(kindOf(server.record(key), record), key, timeout, () -> server.write(expected, record));
+    }
+
+    private static String kindOf(LeaseRecord before, LeaseRecord after) {
+        if (after.lastReleased().isPresent() && !after.lastReleased().equals(before.lastReleased())) {
+            return "release";
+        }
+        if (!after.namesLease()) {
+            return "write";
+        }
+        return after.beat() == 0 ? "grant" : "heartbeat";
+    }
+
+    @Override
+    public Written join(String key, Version expected, LeaseRecord record, Duration timeout) throws IOException {
+        return write("join", key, timeout, () -> server.join(expected, record));
+    }
+
+    private Written write(String what, String key, Duration timeout, Supplier<Optional<Version>> write)
+            throws IOException {
+        record Result(Optional<Version> version, Optional<Row> row) {}
+
+        Result result = call(what, timeout, () -> new Result(write.get(), server.row(key)));
+        boolean showsRecord = result.version().isEmpty() && scenario.refusalsShowRecord;
+        return new Written(result.version(), showsRecord ? result.row().map(this::withAge) : Optional.empty());
+    }
+
+    @Override
+    public boolean delete(String key, Version expected, Duration timeout) throws IOException {
+        return call("delete", timeout, () -> server.delete(key, expected));
+    }
+
+    @Override
+    public List<String> keys(String prefix, Duration timeout) throws IOException {
+        return call("list", timeout, () -> server.keys(prefix));
+    }
+
+    /** One request for all keys, as on etcd and Raft. */
+    @Override
+    public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers) {
+        try {
+            List<Optional<Row>> rows =
+                    call("read", timeout, () -> keys.stream().map(server::row).toList());
+            for (int i = 0; i < keys.size(); i++) {
+                answers.answered(keys.get(i), rows.get(i).map(this::withAge));
+            }
+        } catch (IOException e) {
+            keys.forEach(key -> answers.failed(key, e));
+        }
+    }
+
+    private record Answer<T>(T value, String epoch, long micros) {}
+
+    private <T> T call(String what, Duration timeout, Supplier<T> request) throws IOException {
+        CompletableFuture<Optional<Answer<T>>> first = new CompletableFuture<>();
+        world.time.await(wake -> {
+            Consumer<Optional<Answer<T>>> end = answer -> machine.whenAwake(() -> {
+                if (first.complete(answer)) {
+                    wake.run();
+                }
+            });
+            VirtualTime.Event timer =
+                    world.time.after(VirtualTime.seconds(timeout) / machine.rate, () -> end.accept(Optional.empty()));
+            world.network.send(new Message(machine, Leg.REQUEST, what), () -> {
+                if (server.isUp()) {
+                    server.requests++;
+                    Answer<T> answer = new Answer<>(request.get(), server.epoch(), server.micros());
+                    world.network.send(new Message(machine, Leg.ANSWER, what), () -> {
+                        timer.cancel();
+                        end.accept(Optional.of(answer));
+                    });
+                }
+            });
+        });
+        if (first.join().isEmpty()) {
+            world.count("requests without an answer");
+            throw new IOException(what + " timed out after " + timeout);
+        }
+        Answer<T> answer = first.join().orElseThrow();
+        life.tells(answer.epoch(), answer.micros());
+        return answer.value();
+    }
+
+    @Override
+    public Life life(String key) {
+        return scenario.hasEpochs ? life.now() : Life.ENDLESS;
+    }
+
+    @Override
+    public boolean hasOneLife() {
+        return true;
+    }
+
+    @Override
+    public String mailbox() {
+        boolean hasOne = scenario.notifies == Notifies.MAILBOX || scenario.notifies == Notifies.MAILBOX_WITH_HINTS;
+        return hasOne ? Integer.toHexString(machine.name.hashCode()) : "";
+    }
+
+    @Override
+    public Watch watch(String key, Changes changes) {
+        return watch(key, "", changes);
+    }
+
+    @Override
+    public Watch watchMailbox(String key, Changes changes) {
+        return watch(key, mailbox(), changes);
+    }
+
+    private Watch watch(String key, String mailbox, Changes changes) {
+        if (scenario.notifies == Notifies.NOBODY) {
+            return Watch.NONE;
+        }
+        Message message = new Message(machine, Leg.NOTIFICATION, "watch");
+        Consumer<Optional<Row>> notification =
+                row -> world.network.send(message, () -> machine.whenAwake(() -> deliver(row, changes)));
+        if (scenario.notifies == Notifies.EVERYBODY) {
+            changes.mayHaveChanged(); // the connection listens to all keys already
+        } else if (mailbox.isEmpty()) { // a mailbox stays open, but a key has to be subscribed
+            server.requests++;
+            notification.accept(Optional.empty());
+        }
+        Watch watch = server.watch(key, new Server.Watcher(mailbox, notification));
+        watches.add(watch);
+        return () -> {
+            watches.remove(watch);
+            watch.close();
+        };
+    }
+
+    private void deliver(Optional<Row> row, Changes changes) {
+        if (row.isEmpty() || scenario.notifies == Notifies.MAILBOX_WITH_HINTS) {
+            changes.mayHaveChanged();
+        } else {
+            changes.wrote(() -> new Stored(row.get().record(), row.get().versionWithNote()));
+        }
+    }
+
+    /** The server notices that the process is gone. */
+    void reset() {
+        watches.forEach(Watch::close);
+    }
+
+    @Override
+    public void close() {}
+}

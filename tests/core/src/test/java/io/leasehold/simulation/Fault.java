@@ -1,0 +1,91 @@
+package io.leasehold.simulation;
+
+import java.util.EnumSet;
+import io.leasehold.HolderId;
+import io.leasehold.LeaseAdmin;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** What befalls a world while its applications keep asking for the key. */
+enum Fault {
+    CRASH_HOLDER,
+    CRASH_ANY,
+    CRASH_ALL,
+    REDEPLOY,
+    PAUSE_HOLDER,
+    PAUSE_ANY,
+    SUSPEND_HOLDER,
+    CUT_HOLDER,
+    STEP_WALL_CLOCK,
+    HAND_OVER,
+    REVOKE,
+    RAISE_TERM,
+    RESTART,
+    FAILOVER,
+    DELETE_SESSIONS,
+    /** Messages are lost, late and doubled, while the other faults follow each other. */
+    STORM;
+
+    void strike(World world) {
+        Chance chance = world.chance;
+        Application any = chance.among(world.applications);
+        Application holder = world.progress.holder().orElse(any);
+        double ttl = world.scenario.ttl;
+        double aboutOneWindow = ttl * chance.between(0.6, 1.3);
+        world.count("faults: " + name().toLowerCase(Locale.ROOT).replace('_', ' '));
+        world.trace(() -> this + " " + holder.node.machine.name + " or " + any.node.machine.name);
+        switch (this) {
+            case CRASH_HOLDER -> holder.crash();
+            case CRASH_ANY -> any.crash();
+            case CRASH_ALL -> world.applications.forEach(Application::crash);
+            case REDEPLOY -> (chance.of(0.5) ? holder : any).redeploy();
+            case PAUSE_HOLDER -> holder.node.machine.pause(aboutOneWindow);
+            case PAUSE_ANY -> any.node.machine.pause(aboutOneWindow);
+            case SUSPEND_HOLDER -> {
+                // a suspend below a twentieth of the ttl goes unnoticed, and takes that much of the margin
+                boolean mayBeShort = world.scenario.clockDrift <= 0.08 && chance.of(0.5);
+                holder.node.machine.suspend(mayBeShort ? ttl * chance.between(0.01, 0.1) : aboutOneWindow);
+            }
+            case CUT_HOLDER -> holder.node.machine.cut(aboutOneWindow);
+            case STEP_WALL_CLOCK -> holder.node.machine.stepWallClock(chance.between(-3_600, 3_600));
+            case HAND_OVER -> world.nameSuccessor(chance.of(0.5) ? any.holder() : HolderId.of("absent"));
+            case REVOKE -> world.operator.revoke(chance.of(0.5) ? Optional.of(any.holder()) : Optional.empty());
+            case RAISE_TERM -> world.operator.raiseTerm();
+            case RESTART -> restart(world, 0);
+            case FAILOVER -> restart(world, world.scenario.hasEpochs ? ttl * chance.among(0.01, 0.3) : 0);
+            case DELETE_SESSIONS -> {
+                if (!world.isMixed()) { // clients of 1a1d4582 take a missing session for a dead one
+                    world.server.keys(LeaseAdmin.SESSIONS).forEach(world.server::deleteByHand);
+                }
+            }
+            case STORM -> storm(world);
+        }
+    }
+
+    private static void restart(World world, double lost) {
+        double down = world.scenario.ttl * world.chance.among(0.01, 0.2, 1);
+        world.server.restart(down, lost).forEach(world.safety::wentBack);
+        world.progress.disturb(down + world.scenario.ttl / 4 + 3); // requests time out, and clients pause after that
+        if (lost > 0) {
+            world.operator.repeatTerm();
+        }
+    }
+
+    private static void storm(World world) {
+        double ttl = world.scenario.ttl;
+        double end = world.time.now() + 10 * ttl;
+        double aftermath = (Network.LONGEST_DELAY + 0.25) * ttl + 3;
+        world.progress.disturb(10 * ttl + aftermath);
+        world.isStormy = true;
+        world.network.steer(world.network::stormy);
+        List<Fault> others = List.copyOf(EnumSet.complementOf(EnumSet.of(STORM, CRASH_ALL)));
+        while (world.time.now() < end) {
+            world.chance.among(others).strike(world);
+            world.time.pass(Math.min(end - world.time.now(), ttl * world.chance.between(0.1, 0.8)));
+        }
+        world.isStormy = false;
+        world.network.steer(world.network::calm);
+        world.run(aftermath, 100);
+    }
+}

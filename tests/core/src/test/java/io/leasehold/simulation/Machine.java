@@ -1,0 +1,171 @@
+package io.leasehold.simulation;
+
+import java.time.Duration;
+import java.util.HashSet;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseScheduler;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * Where one process runs. Its clocks have their own rate, its wall clock steps, and its monotonic clock stops in a suspend. It can be paused, cut
+ * from the network, and switched off.
+ */
+final class Machine implements LeaseClock {
+
+    static final long START_MILLIS = 1_780_000_000_000L;
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final long BOOT_RESOLUTION = 10 * NANOS_PER_MILLI;
+
+    final String name;
+    final double roundTrip;
+    final double rate;
+    private final VirtualTime time;
+    private final long bootNanos;
+    private final Set<MachineTimer> timers = new HashSet<>();
+    private double wallOffset;
+    private long suspendedNanos;
+    private double pausedUntil = -Scenario.FOREVER;
+    private double cutUntil = -Scenario.FOREVER;
+    private double steppedAt = -Scenario.FOREVER;
+    private boolean isOff;
+
+    Machine(VirtualTime time, String name, double roundTrip, double rate, double wallOffset) {
+        this.time = time;
+        this.name = name;
+        this.roundTrip = roundTrip;
+        this.rate = rate;
+        this.wallOffset = wallOffset + time.now();
+        this.bootNanos = time.nanos();
+    }
+
+    private long runningNanos() {
+        return (long) ((time.nanos() - bootNanos) * rate);
+    }
+
+    @Override
+    public long nanoTime() {
+        return name.hashCode() + runningNanos() - suspendedNanos;
+    }
+
+    @Override
+    public long wallMillis() {
+        return START_MILLIS + Math.floorDiv(runningNanos() + (long) (wallOffset * 1e9), NANOS_PER_MILLI);
+    }
+
+    @Override
+    public OptionalLong bootNanos() {
+        return OptionalLong.of(runningNanos() / BOOT_RESOLUTION * BOOT_RESOLUTION);
+    }
+
+    void pause(double seconds) {
+        pausedUntil = Math.max(pausedUntil, time.now() + seconds);
+    }
+
+    /** A pause in which only boot time and the wall clock go on. */
+    void suspend(double seconds) {
+        if (isAwake()) {
+            pause(seconds);
+            suspendedNanos += (long) (seconds * rate * 1e9);
+        }
+    }
+
+    void cut(double seconds) {
+        cutUntil = Math.max(cutUntil, time.now() + seconds);
+    }
+
+    void stepWallClock(double seconds) {
+        wallOffset += seconds;
+        steppedAt = time.now();
+    }
+
+    void switchOff() {
+        isOff = true;
+        List.copyOf(timers).forEach(MachineTimer::cancel); // they would keep the process in memory
+    }
+
+    boolean isOff() {
+        return isOff;
+    }
+
+    boolean isAwake() {
+        return !isOff && time.now() >= pausedUntil;
+    }
+
+    boolean isConnected() {
+        return !isOff && time.now() >= cutUntil;
+    }
+
+    /** When its last fault ended, or will end. */
+    double troubledUntil() {
+        return Math.max(steppedAt, Math.max(pausedUntil, cutUntil));
+    }
+
+    /** Starts a task that may block, after a delay or at the end of a pause. */
+    void task(double delay, Runnable task) {
+        time.after(delay, () -> whenAwake(() -> time.start(task)));
+    }
+
+    void whenAwake(Runnable action) {
+        if (isAwake()) {
+            action.run();
+        } else if (!isOff) {
+            time.after(pausedUntil - time.now() + 1e-9, () -> whenAwake(action));
+        }
+    }
+
+    @Override
+    public LeaseScheduler newScheduler(String threadName) {
+        return new LeaseScheduler() {
+            private boolean isClosed;
+
+            @Override
+            public Timer schedule(Runnable task, Duration delay) {
+                return new MachineTimer(delay, () -> {
+                    if (!isClosed) {
+                        task.run();
+                    }
+                });
+            }
+
+            @Override
+            public void close() {
+                isClosed = true;
+            }
+        };
+    }
+
+    /** Follows the monotonic clock, which a suspend delays. */
+    private final class MachineTimer implements LeaseScheduler.Timer {
+        private final long due;
+        private final Runnable task;
+        private VirtualTime.Event event;
+
+        MachineTimer(Duration delay, Runnable task) {
+            this.due = nanoTime() + Math.max(0, delay.toNanos());
+            this.task = task;
+            timers.add(this);
+            schedule();
+        }
+
+        private void schedule() {
+            event = time.after((due - nanoTime()) / rate / 1e9, () -> whenAwake(this::fire));
+        }
+
+        private void fire() {
+            if (timers.contains(this) && due - nanoTime() > 0) {
+                schedule();
+            } else if (timers.remove(this)) {
+                task.run();
+            }
+        }
+
+        @Override
+        public void cancel() {
+            timers.remove(this);
+            event.cancel();
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.leasehold.simulation;
+
+import io.leasehold.HolderId;
+import io.leasehold.LeaseClient;
+import io.leasehold.ProviderOpener;
+import java.util.function.UnaryOperator;
+
+/** One process with its production client. */
+final class Node {
+
+    final Machine machine;
+    final LeaseClient client;
+    private final World world;
+    private final ClientCode code;
+    private final Connection connection;
+
+    /** Whether the process has crashed or has begun to close its client. */
+    private boolean isGone;
+
+    Node(World world, Machine machine, UnaryOperator<LeaseClient.Builder> settings) {
+        this.world = world;
+        this.machine = machine;
+        this.code = world.chance.among(world.code);
+        this.connection = new Connection(world, machine);
+        Scenario scenario = world.scenario;
+        ProviderOpener opener =
+                context -> code.provider(connection, context, scenario.traits(), scenario.refusalsShowRecord);
+        this.client = settings.apply(code.client(world.chance.split()))
+                .provider(opener)
+                .clock(machine)
+                .holder(HolderId.of(machine.name))
+                .shareHeartbeatsFrom(scenario.shareFrom)
+                .requestExecutor(task -> machine.task(0, task))
+                .callbackExecutor(Runnable::run)
+                .listener(event -> world.happened(this, event))
+                .keepLeasesAtShutdown()
+                .open();
+        world.nodes.add(this);
+        world.count("processes");
+    }
+
+    boolean isGone() {
+        return isGone;
+    }
+
+    void crash() {
+        isGone = true;
+        world.nodes.remove(this);
+        world.crashed(this);
+        machine.switchOff();
+        connection.reset();
+    }
+
+    /** Closes the client, and then ends the process. */
+    void exit() {
+        if (!isGone) {
+            isGone = true;
+            code.close(client, lastStep -> machine.task(0, () -> {
+                lastStep.run();
+                world.nodes.remove(this);
+                machine.switchOff();
+            }));
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.leasehold.simulation;
+
+import java.time.Duration;
+import io.leasehold.HolderId;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseException;
+import java.util.List;
+import java.util.Optional;
+import io.leasehold.LeaseAdmin.RevokeOrder;
+import io.leasehold.LeaseAdmin.Urgency;
+
+/** Lists keys, forgets them as early as it may, revokes leases and raises terms, with a production client of its own. */
+final class Operator {
+
+    private final World world;
+    private final Node node;
+    private final Duration timeout;
+    private int orders;
+
+    private interface Command {
+        void run(LeaseAdmin admin) throws InterruptedException;
+    }
+
+    Operator(World world) {
+        this.world = world;
+        Scenario scenario = world.scenario;
+        // with a clock that is ahead, every record looks old
+        Machine machine = new Machine(world.time, "operator", scenario.roundTrip, 1, scenario.clockOffset);
+        this.node = new Node(world, machine, builder -> builder.retention(Duration.ofHours(1)));
+        this.timeout = VirtualTime.seconds(scenario.ttl);
+    }
+
+    void keepBusy() {
+        node.machine.task(world.scenario.ttl * world.chance.between(0.05, 0.6), () -> {
+            if (!world.applications.isEmpty()) {
+                // the cleanup of 1a1d4582 deletes a living session if its clock is ahead
+                boolean mayForget = world.scenario.forgetsKeys && !world.isMixed();
+                run(mayForget && world.chance.of(0.7) ? this::forget : this::list);
+                keepBusy();
+            }
+        });
+    }
+
+    private void forget(LeaseAdmin admin) throws InterruptedException {
+        admin.forget(world.chance.among(List.of("", "", World.KEY)), Duration.ZERO, timeout.multipliedBy(100));
+    }
+
+    private void list(LeaseAdmin admin) throws InterruptedException {
+        if (admin.list("", timeout).stream().anyMatch(record -> record.key().startsWith(LeaseAdmin.SESSIONS))) {
+            world.fail(Check.ERROR, "a session is listed");
+        }
+    }
+
+    void revoke(Optional<HolderId> successor) {
+        Urgency urgency = world.chance.among(List.of(Urgency.values()));
+        RevokeOrder order = new RevokeOrder("operator", urgency + " " + ++orders, urgency, successor);
+        disturb(admin -> admin.revoke(World.KEY, order, timeout));
+    }
+
+    void raiseTerm() {
+        world.raiseTerm();
+        repeatTerm();
+    }
+
+    /** After a failover, the server may have lost it. */
+    void repeatTerm() {
+        if (world.term() > 1) {
+            disturb(admin -> admin.publishTerm(World.KEY, world.term(), timeout));
+        }
+    }
+
+    private void disturb(Command command) {
+        world.progress.disturb(0);
+        node.machine.task(0, () -> {
+            run(command);
+            world.progress.disturb(0);
+        });
+    }
+
+    private void run(Command command) {
+        try {
+            command.run(node.client.admin());
+        } catch (LeaseException | InterruptedException e) {
+            world.progress.failed(node, e);
+        }
+    }
+
+    void exit() {
+        node.machine.task(0, node::exit);
+    }
+}

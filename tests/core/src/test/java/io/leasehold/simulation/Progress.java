@@ -1,0 +1,258 @@
+package io.leasehold.simulation;
+
+import java.util.concurrent.CancellationException;
+import java.util.HashMap;
+import java.util.HashSet;
+import io.leasehold.Lease;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseFencedException;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseId;
+import io.leasehold.LeaseLostException;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseUnavailableException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.Set;
+
+/** Checks the bounds of "Progress" in docs/SPEC.md while the applications keep asking for the key. */
+final class Progress {
+
+    private static final double NEVER = -Scenario.FOREVER;
+
+    private final World world;
+    private final Scenario scenario;
+
+    /** The calls that wait, the oldest first. */
+    private final Map<Application, Wait> waits = new LinkedHashMap<>();
+
+    private final Map<LeaseId, Node> askers = new HashMap<>();
+    private final Set<LeaseId> lost = new HashSet<>();
+    private Lease inUse;
+    private Node user;
+    private double grantedAt = NEVER;
+    private double usedUntil;
+
+    /** When the first call began that was refused since the key was used. */
+    private double wantedSince = Scenario.FOREVER;
+
+    /** When the last fault of the network, the server or the operator ended, or will end. */
+    private double disturbedUntil = NEVER;
+
+    /** When the key was last closed by what a fault had left in its record. */
+    private double blockedAt = NEVER;
+
+    private double reservedAt = NEVER;
+
+    private static final class Wait {
+        final double since;
+        int overtaken;
+
+        Wait(double since) {
+            this.since = since;
+        }
+    }
+
+    Progress(World world) {
+        this.world = world;
+        this.scenario = world.scenario;
+    }
+
+    private double now() {
+        return world.time.now();
+    }
+
+    /** A fault lasts from now on for so long. */
+    void disturb(double seconds) {
+        disturbedUntil = Math.max(disturbedUntil, now() + seconds);
+    }
+
+    Optional<Application> holder() {
+        return world.applications.stream()
+                .filter(application -> inUse != null && application.node == user)
+                .findFirst();
+    }
+
+    /** Whether a fault can still show at this process. */
+    boolean isDisturbed(Node node) {
+        return Math.max(disturbedUntil, node.machine.troubledUntil()) > now() - 1.5 * scenario.expiry();
+    }
+
+    void asked(Application application) {
+        waits.remove(application);
+        waits.put(application, new Wait(now()));
+    }
+
+    void refused(Application application, Throwable error) {
+        checkIdle();
+        Wait wait = waits.remove(application);
+        if (inUse == null && now() > usedUntil && !isDisturbed(application.node)) {
+            wantedSince = Math.min(wantedSince, Math.max(wait.since, usedUntil));
+        }
+        double stay = application.spec.waitsOutDeadHolder() ? 2.3 * scenario.expiry() : 0;
+        if (now() - wait.since > 1.15 * (application.timeout + stay + 2.05) && !isDisturbed(application.node)) {
+            world.fail(Check.TIMEOUT, "%s was refused after %.2f s", application.holder(), now() - wait.since);
+        }
+        if (error != null && !(error instanceof LeaseHeldByOtherException)) {
+            failed(application.node, error);
+        }
+    }
+
+    void failed(Node node, Throwable error) {
+        boolean isDocumented = error instanceof LeaseUnavailableException
+                || error instanceof LeaseOutcomeUnknownException
+                || error instanceof LeaseFencedException
+                || error instanceof LeaseLostException
+                || error instanceof CancellationException;
+        if (!isDocumented || !(isDisturbed(node) || isAfterFault())) {
+            world.fail(Check.ERROR, "%s: %s", node.machine.name, error);
+        }
+    }
+
+    void granted(Application application, Lease lease) {
+        world.count("grants");
+        checkIdle();
+        waits.remove(application);
+        waits.forEach(this::overtake);
+        boolean isCalm = !isAfterFault() && !isDisturbed(application.node);
+        double window = VirtualTime.seconds(application.spec.ttl()) * (1 - application.spec.margin());
+        double remaining = VirtualTime.seconds(lease.remaining());
+        if (isCalm && remaining < window - scenario.expiry() / 50 - delay()) {
+            world.fail(Check.SHORT_WINDOW, "%.2f s of %.2f s remain", remaining, window);
+        }
+        if (isCalm && now() < grantedAt + 0.8 * scenario.minimumHold - delay() && reservedAt < grantedAt) {
+            world.fail(Check.MINIMUM_HOLD, "the last grant was %.3f s ago", now() - grantedAt);
+        }
+        inUse = lease;
+        user = application.node;
+        grantedAt = now();
+        wantedSince = Scenario.FOREVER;
+    }
+
+    void finished(Lease lease) {
+        if (inUse != null && inUse.fence().equals(lease.fence())) {
+            endUse();
+        }
+    }
+
+    private void endUse() {
+        inUse = null;
+        usedUntil = Math.max(now(), grantedAt + 1.15 * scenario.minimumHold);
+    }
+
+    void crashed(Node node) {
+        if (inUse != null && user == node) {
+            endUse();
+            blockedAt = now();
+        }
+    }
+
+    void happened(Node node, LeaseEvent event) {
+        if (event instanceof LeaseEvent.AttemptSent sent && sent.key().equals(World.KEY)) {
+            askers.put(sent.leaseId(), node);
+        } else if (event instanceof LeaseEvent.Lost loss) {
+            lost.add(loss.fence().leaseId());
+            if (!isDisturbed(node) && !world.deletedByHand.contains(loss.fence().key())) {
+                world.fail(Check.LOSS, "%s lost %s: %s", node.machine.name, loss.fence(), loss.reason());
+            }
+        }
+        if (inUse != null && user == node && !inUse.isHeld()) {
+            endUse();
+        }
+    }
+
+    /** Notes whether something that a fault has left in this record closes the key now. */
+    void look(LeaseRecord record) {
+        Optional<LeaseId> id = record.leaseId();
+        if (record.reservedFor().isPresent()) {
+            reservedAt = now();
+        }
+        boolean isOfAbsent = id.map(askers::get)
+                .filter(node -> node.isGone() || node.machine.troubledUntil() > now() - scenario.expiry())
+                .isPresent();
+        boolean isHoldOfAbsent = id.isPresent() && !askers.containsKey(id.get()) && user != null && user.isGone();
+        if (isOfAbsent || isHoldOfAbsent || id.filter(lost::contains).isPresent() || reservedAt == now()) {
+            blockedAt = now();
+        }
+    }
+
+    /** B of the contract: each waiter may get in the way of one write. */
+    private double delay() {
+        return 0.1 + (20 + 2 * Math.min(scenario.clients, 35)) * scenario.slowestRoundTrip;
+    }
+
+    private double faultAt() {
+        return Math.max(blockedAt, disturbedUntil);
+    }
+
+    private boolean isAfterFault() {
+        return now() < faultAt() + 0.35 * scenario.expiry() + 1;
+    }
+
+    void checkIdle() {
+        look(world.server.record(World.KEY));
+        if (inUse != null) {
+            return;
+        }
+        double from = Math.max(usedUntil, disturbedUntil);
+        double wanted = Math.max(from, Math.min(wantedSince, oldestWait(any -> true)));
+        if (faultAt() < usedUntil) {
+            require(Check.IDLE, now() - wanted, calmBound());
+            return;
+        }
+        // a reservation may follow the lease, and a message from a storm may bring a lease back
+        double expiry = scenario.expiry() * (reservedAt >= usedUntil ? 2 : 1);
+        double patient = Math.max(from, oldestWait(application -> application.timeout == Scenario.FOREVER));
+        require(Check.RECOVERY, now() - patient, 1.3 * expiry + 1);
+        require(Check.RECOVERY, now() - wanted, 2.3 * expiry + 2 + 4.5 * scenario.pause);
+    }
+
+    private double oldestWait(Predicate<Application> which) {
+        double oldest = Scenario.FOREVER;
+        for (Map.Entry<Application, Wait> wait : waits.entrySet()) {
+            Node node = wait.getKey().node;
+            if (wait.getValue().since >= oldest) {
+                break;
+            }
+            if (which.test(wait.getKey()) && !node.isGone()) {
+                // a client that got no answers may ask again after a heartbeat period
+                double troubled = node.machine.troubledUntil() + scenario.ttl / 4 + 3;
+                oldest = Math.min(oldest, Math.max(wait.getValue().since, troubled));
+            }
+        }
+        return oldest;
+    }
+
+    private double calmBound() {
+        double hold = scenario.minimumHold > 0 ? 0.5 : 0; // the smallest ttl
+        if (faultAt() + 0.35 * scenario.expiry() + 1 >= usedUntil) {
+            return hold + 0.3 * scenario.expiry() + 1;
+        }
+        return hold + (scenario.notifies == Scenario.Notifies.NOBODY ? 0.14 * Math.max(4, scenario.expiry()) : 0);
+    }
+
+    private void require(Check check, double idle, double bound) {
+        double allowed = (bound + delay()) * (1 + 1.2 * scenario.clockDrift);
+        if (idle > allowed) {
+            world.fail(check, "the key is wanted and has been idle for %.3f s; allowed are %.3f s", idle, allowed);
+        }
+    }
+
+    private void overtake(Application application, Wait wait) {
+        double turn = Math.max(scenario.work * 0.5, scenario.minimumHold);
+        // the record changes within each of its round trips
+        boolean isTooFar = application.roundTrip > scenario.roundTrip && turn < 2 * application.roundTrip;
+        if (application.timeout < Scenario.FOREVER
+                || isTooFar
+                || isAfterFault()
+                || isDisturbed(application.node)
+                || application.node.isGone()) {
+            wait.overtaken = 0;
+        } else if (++wait.overtaken > 4 * scenario.clients + 20) {
+            world.fail(Check.OVERTAKEN, "%s, %d times since %.3f", application.holder(), wait.overtaken, wait.since);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.leasehold.simulation;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseId;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Checks what no fault may break. It sees each write of the server, and each lease that an application gets. */
+final class Safety {
+
+    private final World world;
+    private final Map<LeaseId, Hold> holds = new LinkedHashMap<>();
+    private final Map<String, Long> highestGenerations = new HashMap<>();
+    private final Map<String, LeaseId> revocations = new HashMap<>();
+    private final Set<LeaseId> givenUp = new HashSet<>();
+
+    /** Leases for which an operator, a reclaim or a lost write has waived exclusion. */
+    private final Set<LeaseId> waived = new HashSet<>();
+
+    private final Map<String, Set<LeaseId>> granted = new HashMap<>();
+    private final Set<String> deletedByHand = new HashSet<>();
+
+    /** A lease whose work has not ended. */
+    private final class Hold {
+        final Node node;
+        final Lease lease;
+        final LeaseSpec spec;
+
+        /** Until when the application may rely on what {@code requireHeld} and {@code lockDelay} have promised. */
+        double promisedUntil;
+
+        Hold(Node node, Lease lease, LeaseSpec spec) {
+            this.node = node;
+            this.lease = lease;
+            this.spec = spec;
+        }
+
+        void notePromise() {
+            if (lease.isHeld()) {
+                double left = VirtualTime.seconds(lease.remaining().plus(spec.lockDelay().multipliedBy(4).dividedBy(5)));
+                promisedUntil = world.time.now() + left / node.machine.rate;
+            }
+        }
+
+        void requireOver(String why) {
+            node.machine.whenAwake(() -> {
+                if (lease.isHeld()) {
+                    world.fail(Check.TWO_HOLDERS, "%s of %s is held, although %s", lease.fence(), node.machine.name, why);
+                }
+            });
+        }
+    }
+
+    Safety(World world) {
+        this.world = world;
+    }
+
+    void began(Node node, Lease lease, LeaseSpec spec) {
+        LeaseId id = lease.fence().leaseId();
+        Hold hold = new Hold(node, lease, spec);
+        holds.put(id, hold);
+        hold.notePromise();
+        if (!waived.contains(id) && !names(world.server.record(lease.key()), id)) {
+            hold.requireOver("the record does not name it");
+        }
+    }
+
+    void ended(Lease lease) {
+        holds.remove(lease.fence().leaseId());
+    }
+
+    void happened(LeaseEvent event) {
+        if (event instanceof LeaseEvent.Extended extended) {
+            Optional.ofNullable(holds.get(extended.fence().leaseId())).ifPresent(Hold::notePromise);
+        } else if (event instanceof LeaseEvent.Released released) {
+            holds.remove(released.fence().leaseId());
+        } else if (event instanceof LeaseEvent.ReleaseAnswered answer
+                && List.of("released", "not held").contains(answer.outcome())) {
+            givenUp.add(answer.leaseId());
+        }
+    }
+
+    /** The record was written, or deleted if there is none after it. */
+    void written(LeaseRecord before, Optional<LeaseRecord> next) {
+        LeaseRecord after = next.orElseGet(() -> LeaseRecord.neverUsed(before.key()));
+        if (before.key().startsWith(LeaseAdmin.SESSIONS)) {
+            return;
+        }
+        if (after.term() < before.term()) {
+            world.fail(Check.TOKENS, "the term of %s fell to %d", after.key(), after.term());
+        }
+        if (!after.namesLease() && after.reservedFor().isEmpty() && !after.queue().isEmpty()) {
+            world.fail(Check.RECORD, "%s is free, and somebody waits", after.key());
+        }
+        after.revoked().ifPresent(this::checkRevocation);
+        if (!after.leaseId().equals(before.leaseId())) {
+            before.leaseId().ifPresent(id -> checkEnd(id, before, after));
+            after.leaseId().ifPresent(id -> checkGrant(id, before, after));
+        }
+    }
+
+    private void checkRevocation(LeaseRecord.Revocation act) {
+        if (!revocations.computeIfAbsent(act.why(), order -> act.leaseId()).equals(act.leaseId())) {
+            world.fail(Check.REVOCATION, "'%s' has revoked two leases", act.why());
+        }
+    }
+
+    private void checkEnd(LeaseId id, LeaseRecord before, LeaseRecord after) {
+        boolean isRevokedNow = after.revoked()
+                .filter(act -> act.leaseId().equals(id) && act.why().startsWith(LeaseAdmin.Urgency.NOW.name()))
+                .isPresent();
+        boolean isReclaimed = after.namesLease()
+                && after.holder().equals(before.holder())
+                && after.holder().orElseThrow().text().startsWith("stable");
+        if (isRevokedNow || isReclaimed) {
+            waived.add(id);
+        }
+        Hold hold = holds.remove(id);
+        if (hold == null || waived.contains(id)) {
+            return;
+        }
+        world.count("takeovers");
+        hold.requireOver("it was taken over");
+        boolean isDeposed = world.term() > before.grantedTerm() && hold.spec.lockDelay().isZero(); // rule 4.3
+        if (world.time.now() < hold.promisedUntil && !isDeposed) {
+            world.fail(Check.FREED_EARLY, "%s was promised until %.3f", hold.lease.fence(), hold.promisedUntil);
+        }
+    }
+
+    private void checkGrant(LeaseId id, LeaseRecord before, LeaseRecord after) {
+        String key = after.key();
+        granted.computeIfAbsent(key, any -> new HashSet<>()).add(id);
+        Long highest = highestGenerations.put(key, after.generation());
+        if (highest != null && after.generation() <= highest && !deletedByHand.remove(key)) {
+            world.fail(Check.TOKENS, "generation %d of %s follows %d", after.generation(), key, highest);
+        }
+        if (after.grantedTerm() < before.term()) {
+            world.fail(Check.TOKENS, "%s was granted below term %d", key, before.term());
+        }
+        if (givenUp.contains(id)) {
+            world.fail(Check.RECORD, "%s was granted to %s, whose release was answered", key, id);
+        }
+        if (before.namesLease() && before.reservedFor().isPresent() && !before.reservedFor().equals(after.holder())) {
+            world.fail(Check.REVOCATION, "%s got %s, and not the operator's successor", after.holder(), key);
+        }
+    }
+
+    /** The server has lost writes of the key. A lease whose grant has survived keeps its promises. */
+    void wentBack(String key) {
+        LeaseRecord now = world.server.record(key);
+        granted.getOrDefault(key, Set.of()).stream().filter(id -> !names(now, id)).forEach(waived::add);
+        givenUp.clear();
+        revocations.clear();
+    }
+
+    void deletedByHand(String key) {
+        deletedByHand.add(key);
+        wentBack(key);
+    }
+
+    private static boolean names(LeaseRecord record, LeaseId id) {
+        return record.leaseId().equals(Optional.of(id));
+    }
+}

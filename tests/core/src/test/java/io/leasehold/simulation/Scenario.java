@@ -1,0 +1,141 @@
+package io.leasehold.simulation;
+
+import java.util.ArrayList;
+import io.leasehold.Capability;
+import java.util.Collections;
+import java.util.stream.Collectors;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import io.leasehold.ProviderTraits;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.StringJoiner;
+
+/** What a seed chooses: the store, the applications and the faults. Times are seconds. The defaults are a calm world for directed tests. */
+final class Scenario {
+
+    static final double FOREVER = 1e6;
+
+    /** Whom the store notifies of a write. */
+    enum Notifies {
+        /** As DynamoDB, S3 and MariaDB. */
+        NOBODY,
+        /** Every watcher of the key gets the record, unless it is a heartbeat. As PostgreSQL. */
+        EVERYBODY,
+        /** The next waiter gets the record in its mailbox, and watchers get every write. As Redis, etcd and Raft. */
+        MAILBOX,
+        /** As MAILBOX, but without the record, and waiters join beside it. As ZooKeeper. */
+        MAILBOX_WITH_HINTS
+    }
+
+    Notifies notifies = Notifies.MAILBOX;
+    boolean hasAges;
+    boolean hasEpochs;
+    boolean forgetsKeys = true;
+    boolean refusalsShowRecord = true;
+    double pollInterval = 0.02;
+
+    int clients = 2;
+    double roundTrip = 0.002;
+    double slowestRoundTrip = 0.002;
+    List<Double> timeouts = List.of(FOREVER);
+    double work = 0.005;
+    double pause;
+    double shortLivedShare;
+    double clockOffset;
+    double clockDrift;
+    int shareFrom = 8;
+    int otherLeases;
+
+    double ttl = 15;
+    double lockDelay;
+    double minimumHold;
+    boolean variesSpecs;
+
+    boolean hasOperator;
+    List<Fault> faults = List.of();
+
+    static Scenario of(Chance chance) {
+        Scenario scenario = new Scenario();
+        scenario.chooseStore(chance);
+        scenario.chooseApplications(chance);
+        scenario.chooseFaults(chance);
+        return scenario;
+    }
+
+    private void chooseStore(Chance chance) {
+        notifies = chance.among(List.of(Notifies.values()));
+        hasAges = notifies == Notifies.EVERYBODY || (notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.5));
+        hasEpochs = hasAges && chance.of(0.8);
+        forgetsKeys = notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.85);
+        refusalsShowRecord = notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.6);
+        pollInterval = chance.among(0.02, 0.02, 1);
+    }
+
+    private void chooseApplications(Chance chance) {
+        clients = (int) Math.round(2 * Math.pow(100, Math.pow(chance.between(0, 1), 2)));
+        roundTrip = chance.among(0.001, 0.002, 0.005, 0.02);
+        slowestRoundTrip = chance.of(0.3) ? Math.min(0.05, 10 * roundTrip) : roundTrip;
+        ttl = slowestRoundTrip > 0.01 ? chance.among(15, 15, 60) : chance.among(3, 6, 15, 60);
+        lockDelay = chance.of(0.2) ? ttl * chance.among(0.1, 0.7, 2) : 0;
+        minimumHold = chance.of(0.15) ? 1 : 0;
+        variesSpecs = chance.of(0.4);
+        work = chance.among(0.005, 0.005, 0.05, 0.05, 0.5, ttl / 3, ttl, 2 * ttl);
+        timeouts = Stream.generate(() -> chance.among(0, 0.05, 0.25, 1, 3, ttl, FOREVER, FOREVER, FOREVER))
+                .limit((int) chance.among(1, 1, 2, 3))
+                .toList();
+        // at most about 1,000 calls in a ttl, so that a seed is soon done
+        pause = Math.max(chance.among(0, 0, 0.1, 1), clients * expiry() / 1_000 - Collections.min(timeouts));
+        shortLivedShare = chance.among(0, 0, 0, 0.3, 1);
+        clockOffset = chance.among(0, 0, 0.3, 7_200);
+        clockDrift = chance.among(0, 0, 0.08, 1.0 / 9);
+        shareFrom = (int) chance.among(8, 1);
+        otherLeases = chance.of(0.01) ? 3_000 : chance.of(0.15) ? 20 : 0;
+    }
+
+    private void chooseFaults(Chance chance) {
+        hasOperator = chance.of(0.5);
+        faults = Stream.generate(() -> chance.among(List.of(Fault.values())))
+                .limit((int) chance.among(0, 1, 2, 3))
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (clients <= 8 && chance.of(0.6)) {
+            faults.add(Fault.STORM);
+        }
+    }
+
+    /** How long a key stays closed after the last heartbeat. */
+    double expiry() {
+        return ttl + lockDelay;
+    }
+
+    ProviderTraits traits() {
+        Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
+        if (forgetsKeys) {
+            capabilities.add(Capability.FORGETS_KEYS);
+        }
+        if (notifies != Notifies.NOBODY) {
+            capabilities.add(Capability.PUSH_WATCH);
+        }
+        return ProviderTraits.of(Duration.ofMillis(500), capabilities.toArray(Capability[]::new))
+                .withPollInterval(VirtualTime.seconds(pollInterval));
+    }
+
+    @Override
+    public String toString() {
+        StringJoiner text = new StringJoiner(" ");
+        for (Field field : Scenario.class.getDeclaredFields()) {
+            try {
+                if (!Modifier.isStatic(field.getModifiers())) {
+                    text.add(field.getName() + "=" + field.get(this));
+                }
+            } catch (IllegalAccessException e) {
+                throw new LinkageError(field.getName(), e);
+            }
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,200 @@
+package io.leasehold.simulation;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.function.Consumer;
+import java.util.Deque;
+import java.util.HashMap;
+import io.leasehold.LeaseRecord;
+import io.leasehold.spi.LeaseRules;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import io.leasehold.recordstore.json.RecordCodec;
+import java.util.Set;
+import java.util.TreeMap;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.Watch;
+
+/** The store's server. It keeps what the production codec has encoded, and can restart, or fail over to a replica that lacks the last writes. */
+final class Server {
+
+    /** In {@link Version#note}: waiters have joined beside the record whom the writer of this version has not seen. */
+    private static final String UNSEEN = "?";
+
+    private final World world;
+    private final Map<String, Row> rows = new LinkedHashMap<>();
+    private final Map<String, List<Watcher>> watchers = new HashMap<>();
+    private final Deque<Undo> recent = new ArrayDeque<>();
+    private long versions;
+    private int epoch = 1;
+    private double downUntil = -1;
+    long requests;
+
+    /**
+     * A record in the store.
+     *
+     * @param beside the waiters that have joined beside it, by lease id
+     */
+    record Row(LeaseRecord own, long version, String epoch, long writtenMicros, Map<String, LeaseRecord> beside) {
+
+        LeaseRecord record() {
+            LeaseRecord all = own;
+            for (LeaseRecord joined : beside.values()) {
+                all = LeaseRules.withJoined(all, joined);
+            }
+            return all;
+        }
+
+        Version versionWithNote() {
+            return new Version(Long.toString(version), String.join(" ", beside.keySet()));
+        }
+    }
+
+    /** Gets the row that was written. Empty if something may have been missed. The mailbox is empty for a watch of all writes. */
+    record Watcher(String mailbox, Consumer<Optional<Row>> notification) {}
+
+    private record Undo(double at, String key, Optional<Row> before) {}
+
+    Server(World world) {
+        this.world = world;
+    }
+
+    String epoch() {
+        return "epoch " + epoch;
+    }
+
+    long micros() {
+        return Machine.START_MILLIS * 1_000 + world.time.nanos() / 1_000;
+    }
+
+    boolean isUp() {
+        return world.time.now() >= downUntil;
+    }
+
+    Optional<Row> row(String key) {
+        return Optional.ofNullable(rows.get(key));
+    }
+
+    LeaseRecord record(String key) {
+        return row(key).map(Row::record).orElseGet(() -> LeaseRecord.neverUsed(key));
+    }
+
+    List<String> keys(String prefix) {
+        return rows.keySet().stream().filter(key -> key.startsWith(prefix)).toList();
+    }
+
+    private boolean has(String key, Version expected) {
+        return row(key).map(Row::version).orElse(0L) == expected.number();
+    }
+
+    /** Returns the new version, or nothing for a refusal. */
+    Optional<Version> write(Version expected, LeaseRecord sent) {
+        String key = sent.key();
+        LeaseRecord before = record(key);
+        boolean isForOtherEpoch = world.scenario.hasEpochs
+                && sent.generation() != before.generation()
+                && !sent.incarnation().equals(epoch());
+        if (!has(key, expected) || expected.note().equals(UNSEEN) || isForOtherEpoch) {
+            return Optional.empty();
+        }
+        LeaseRecord record = RecordCodec.decode(key, RecordCodec.encode(sent));
+        Map<String, LeaseRecord> beside = new LinkedHashMap<>(row(key).map(Row::beside).orElse(Map.of()));
+        beside.keySet().removeAll(List.of(expected.note().split(" ", -1)));
+        long written = row(key).filter(row -> row.epoch().equals(epoch()) && LeaseRules.keepsAge(before, record))
+                .map(Row::writtenMicros)
+                .orElse(micros());
+        Row next = new Row(record, ++versions, epoch(), written, beside);
+        replace(key, Optional.of(next));
+        notifyWatchers(next);
+        return Optional.of(new Version(Long.toString(next.version()), beside.isEmpty() ? "" : UNSEEN));
+    }
+
+    /** Adds the last waiter beside the record if others wait in it, as the store for ZooKeeper does. The version stays. */
+    Optional<Version> join(Version expected, LeaseRecord sent) {
+        Row row = rows.get(sent.key());
+        if (world.scenario.notifies != Scenario.Notifies.MAILBOX_WITH_HINTS
+                || !has(sent.key(), expected)
+                || row.own().queue().isEmpty()) {
+            return write(expected, sent);
+        }
+        LeaseRecord.Waiter waiter = sent.queue().get(sent.queue().size() - 1);
+        String id = waiter.leaseId().toString();
+        Map<String, LeaseRecord> beside = new LinkedHashMap<>(row.beside());
+        beside.put(id, sent.toBuilder().queue(List.of(waiter)).build());
+        replace(sent.key(), Optional.of(new Row(row.own(), row.version(), row.epoch(), row.writtenMicros(), beside)));
+        world.count("joins beside the record");
+        String note = expected.note().equals(UNSEEN) ? UNSEEN : (expected.note() + " " + id).trim();
+        return Optional.of(new Version(expected.text(), note));
+    }
+
+    boolean delete(String key, Version expected) {
+        boolean applies = rows.containsKey(key) && has(key, expected);
+        if (applies) {
+            replace(key, Optional.empty());
+            world.count("records deleted");
+        }
+        return applies;
+    }
+
+    private void replace(String key, Optional<Row> next) {
+        LeaseRecord before = record(key);
+        while (!recent.isEmpty() && recent.getFirst().at() < world.time.now() - world.scenario.ttl) {
+            recent.removeFirst();
+        }
+        recent.addLast(new Undo(world.time.now(), key, row(key)));
+        put(key, next);
+        world.written(before, next.map(Row::record));
+    }
+
+    private void put(String key, Optional<Row> row) {
+        row.ifPresentOrElse(present -> rows.put(key, present), () -> rows.remove(key));
+    }
+
+    /** Somebody deletes a record with the server's own tools. */
+    void deleteByHand(String key) {
+        rows.remove(key);
+        recent.removeIf(undo -> undo.key().equals(key));
+    }
+
+    /** The server is down for a while, and comes back without the writes of the last {@code lost} seconds. Returns the keys that went back. */
+    Set<String> restart(double down, double lost) {
+        Set<String> keys = new LinkedHashSet<>();
+        while (!recent.isEmpty() && recent.getLast().at() > world.time.now() - lost) {
+            Undo undo = recent.removeLast();
+            put(undo.key(), undo.before());
+            keys.add(undo.key());
+        }
+        recent.clear();
+        epoch++;
+        downUntil = world.time.now() + down;
+        world.time.after(down, () -> new TreeMap<>(watchers)
+                .values()
+                .forEach(all -> all.forEach(watcher -> watcher.notification().accept(Optional.empty()))));
+        return keys;
+    }
+
+    Watch watch(String key, Watcher watcher) {
+        watchers.computeIfAbsent(key, any -> new ArrayList<>()).add(watcher);
+        return () -> watchers.computeIfPresent(key, (same, all) -> all.remove(watcher) && all.isEmpty() ? null : all);
+    }
+
+    int watches() {
+        return watchers.size();
+    }
+
+    private void notifyWatchers(Row written) {
+        LeaseRecord record = written.own();
+        if (world.scenario.notifies == Scenario.Notifies.EVERYBODY && record.namesLease() && record.beat() > 0) {
+            return;
+        }
+        Optional<Row> row = Optional.of(written);
+        for (Watcher watcher : watchers.getOrDefault(record.key(), List.of())) {
+            if (watcher.mailbox().isEmpty() || watcher.mailbox().equals(record.mailbox())) {
+                watcher.notification().accept(row);
+            }
+        }
+    }
+}
