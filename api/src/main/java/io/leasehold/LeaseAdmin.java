@@ -42,6 +42,7 @@ public interface LeaseAdmin {
      *
      * @param order who does it, why, and how
      * @return the record with the revocation; empty if nobody held the key
+     * @throws LeaseOutcomeUnknownException also if the key went to the next holder during the call. That one keeps its lease
      */
     Optional<LeaseRecord> revoke(String key, RevokeOrder order, Duration timeout) throws InterruptedException;
 
@@ -55,7 +56,7 @@ public interface LeaseAdmin {
 
     /**
      * Deletes the records of keys that nobody has used for some time. A key that is used again later gets a higher token than before. Keys
-     * that are held, reserved or waited for stay, and so do keys whose term was raised.
+     * that are held or reserved stay, and so do keys whose term was raised or has to be raised after a restore.
      *
      * <p>Only one client at a time does this, under the lease {@link #CLEANUP}. If an answer is lost, call it again.
      *

@@ -21,6 +21,9 @@ public final class LeaseSpec {
     /** The share of the ttl that the holder does not use, so that clocks may run at different rates. */
     public static final double DEFAULT_MARGIN = 0.20;
 
+    /** The attribute that marks the rest of a {@link #minimumHold} in the record. Applications cannot set it. */
+    public static final String MINIMUM_HOLD = "leasehold.minimumHold";
+
     private final Values values;
 
     private LeaseSpec(Values values) {
@@ -80,10 +83,15 @@ public final class LeaseSpec {
     /**
      * A spec with every default.
      *
-     * @throws IllegalArgumentException as {@link #requireKey}
+     * @throws IllegalArgumentException as {@link #requireKey}, and for the keys that Leasehold uses itself: {@value LeaseAdmin#CLEANUP}, and those
+     *     that begin with {@value LeaseAdmin#SESSIONS}
      */
     public static LeaseSpec of(String key) {
-        return new LeaseSpec(new Values(requireKey(key)));
+        if (requireKey(key).equals(LeaseAdmin.CLEANUP) || key.startsWith(LeaseAdmin.SESSIONS)) {
+            throw new IllegalArgumentException("lease key '" + key + "' is reserved: Leasehold itself uses '"
+                    + LeaseAdmin.CLEANUP + "' and the keys that begin with '" + LeaseAdmin.SESSIONS + "'");
+        }
+        return new LeaseSpec(new Values(key));
     }
 
     /**
@@ -177,6 +185,9 @@ public final class LeaseSpec {
 
     /** Sets texts to publish with the lease, such as the leader's address: at most 512 UTF-8 bytes in all. */
     public LeaseSpec attributes(Map<String, String> attributes) {
+        if (attributes.containsKey(MINIMUM_HOLD)) {
+            throw new IllegalArgumentException("attribute '" + MINIMUM_HOLD + "' is reserved");
+        }
         return with(values -> values.attributes = Map.copyOf(attributes));
     }
 

@@ -5,21 +5,15 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
-import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
-import io.leasehold.client.Acquirer.KeyCache;
-import io.leasehold.client.Acquirer.PendingAcquire;
-import io.leasehold.client.ClientThreads.CallbackQueue;
 import io.leasehold.client.HeldLease.LeakDetector;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
@@ -32,7 +26,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -43,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The one client behind every provider. It knows the leases that are held, and its parts find each other here.
  *
- * <p>An acquire goes this way: the {@link Acquirer} sends the request, and waits if somebody else has the key. A grant becomes a {@link HeldLease}, the
+ * <p>An acquire goes this way: the {@link Acquirer} sends the request, and the caller joins the {@link Waiters} if somebody else has the key. A grant becomes a {@link HeldLease}, the
  * {@link KeepAlive} sends its heartbeats, and the {@link Releaser} frees the key in the end.
  */
 final class Engine implements LeaseClient {
@@ -65,6 +58,7 @@ final class Engine implements LeaseClient {
     final Map<LeaseId, HeldLease> leases = new ConcurrentHashMap<>();
     final Releaser releaser = new Releaser(this);
     final Acquirer acquirer = new Acquirer(this);
+    final Waiters waiters = new Waiters(this);
     private final KeepAlive keepAlive;
     final HolderId holder;
     private final Housekeeping housekeeping;
@@ -90,7 +84,7 @@ final class Engine implements LeaseClient {
     @Override
     public Optional<Lease> tryAcquire(LeaseSpec spec) throws InterruptedException {
         PendingAcquire caller = new PendingAcquire(this, spec, LONGEST_CALL);
-        HeldLease lease = acquirer.tryNow(caller);
+        HeldLease lease = waiters.tryAcquire(caller);
         return lease == null ? Optional.empty() : Optional.of(handle(lease, caller));
     }
 
@@ -102,19 +96,29 @@ final class Engine implements LeaseClient {
     @Override
     public Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
         PendingAcquire caller = new PendingAcquire(this, spec, timeout);
-        return handle(acquirer.acquire(caller), caller);
+        return handle(waiters.acquire(caller), caller);
     }
 
     @Override
     public CompletableFuture<Lease> acquireAsync(LeaseSpec spec, Duration timeout) {
         PendingAcquire caller = new PendingAcquire(this, spec, timeout);
         CompletableFuture<Lease> told = new CompletableFuture<>();
-        CompletableFuture<HeldLease> unused = caller.result.whenComplete(
-                (lease, error) -> threads.complete(() -> complete(told, caller, lease, error)));
+        enqueue(caller, told);
+        return told;
+    }
+
+    private void enqueue(PendingAcquire caller, CompletableFuture<Lease> told) {
+        CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> {
+            Optional<PendingAcquire> stay = waiters.stayAfter(caller, error);
+            if (stay.isPresent()) {
+                enqueue(stay.get(), told);
+            } else {
+                threads.complete(() -> complete(told, caller, lease, error));
+            }
+        });
         // whoever ends the future, also by orTimeout or complete, waits no longer
         CompletableFuture<Lease> unusedToo = told.whenComplete((lease, error) -> caller.result.cancel(false));
-        acquirer.enqueue(caller);
-        return told;
+        waiters.enqueue(caller);
     }
 
     private void complete(
@@ -125,6 +129,7 @@ final class Engine implements LeaseClient {
         if (lease == null) {
             told.completeExceptionally(error == null ? new CancellationException() : error);
         } else if (!lease.isHeld()) {
+            giveBack(lease);
             told.completeExceptionally(new LeaseUnavailableException("'" + caller.spec.key()
                     + "' was granted, but no thread could tell the caller in time; the key was given back"));
         } else if (!told.complete(handle(lease, caller))) {
@@ -182,9 +187,12 @@ final class Engine implements LeaseClient {
                     reason,
                     whatToCheck(reason));
         }
-        if (reason == LossReason.EXPIRED || reason == LossReason.FENCED || reason == LossReason.REVOKED) {
-            // the record may still name the lease, and others would wait for nothing
-            releaser.giveUp(lease.fence.key(), lease.fence.leaseId(), lease.timing);
+        // the work of a lost lease may still run, so its key waits for the release. But an old writer must not block a
+        // failover (rule 4.3)
+        boolean isNeverReleased = lease.isForgotten;
+        if ((reason == LossReason.FENCED || isNeverReleased)
+                && lease.timing.lockDelay().isZero()) {
+            releaser.releaseLost(lease, Duration.ZERO);
         }
     }
 
@@ -245,91 +253,10 @@ final class Engine implements LeaseClient {
     @Override
     public Watch watch(String key, Consumer<LeaseRecord> listener) {
         requireNotClosed();
-        KeyWatch watch = new KeyWatch(LeaseSpec.requireKey(key), listener);
+        KeyWatch watch = new KeyWatch(provider, threads, LeaseSpec.requireKey(key), listener, watches::remove);
         watches.add(watch);
         watch.look();
         return watch;
-    }
-
-    /** Follows one key for readers: looks when a hint comes and now and then, and reports what is different. */
-    private final class KeyWatch implements Watch {
-
-        private static final Duration LONGEST_LOOK = Duration.ofSeconds(2);
-        private static final Duration SHORTEST_LOOK = Duration.ofMillis(50);
-
-        private final String key;
-        private final Consumer<LeaseRecord> listener;
-        private final CallbackQueue callbacks = threads.new CallbackQueue();
-        private final Watch hints;
-
-        /** How often somebody asked for a look since the last one began. There is one look at a time. */
-        private final AtomicInteger wanted = new AtomicInteger();
-
-        private @Nullable LeaseRecord last; // used by looks only
-        private LeaseScheduler.Timer timer = () -> {}; // guarded by this
-        private volatile boolean isClosed;
-
-        KeyWatch(String key, Consumer<LeaseRecord> listener) {
-            this.key = key;
-            this.listener = listener;
-            this.hints = provider.watch(key, this::look);
-        }
-
-        void look() {
-            if (wanted.getAndIncrement() == 0) {
-                threads.request(this::read);
-            }
-        }
-
-        private void read() {
-            int asked = wanted.get();
-            Duration next = LONGEST_LOOK;
-            try {
-                LeaseRecord record = provider.inspect(key, READ_TIMEOUT).orElseGet(() -> LeaseRecord.neverUsed(key));
-                report(record);
-                if (!record.ttl().isZero()) {
-                    next = Timing.min(LONGEST_LOOK, record.ttl().dividedBy(2));
-                }
-            } catch (LeaseUnavailableException e) {
-                LOG.debug("'{}' cannot be read now; looking again: {}", key, e.toString());
-            } catch (LeaseException e) {
-                LOG.warn("'{}' is watched but cannot be read", key, e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-            synchronized (this) {
-                timer.cancel();
-                if (isClosed) {
-                    return;
-                }
-                timer = threads.scheduler.schedule(this::look, Timing.max(SHORTEST_LOOK, next));
-            }
-            if (wanted.addAndGet(-asked) > 0) {
-                threads.request(this::read);
-            }
-        }
-
-        private void report(LeaseRecord record) {
-            if (!record.equals(last)) {
-                last = record;
-                callbacks.add(() -> {
-                    if (!isClosed) { // the listener may have been busy with an older state until now
-                        listener.accept(record);
-                    }
-                });
-                callbacks.deliver();
-            }
-        }
-
-        @Override
-        public void close() {
-            synchronized (this) {
-                isClosed = true;
-                timer.cancel();
-            }
-            hints.close();
-            watches.remove(this);
-        }
     }
 
     interface Call {
@@ -359,7 +286,7 @@ final class Engine implements LeaseClient {
 
     @Override
     public boolean isClosed() {
-        return isClosing.get() || acquirer.isWaitingOver();
+        return isClosing.get() || waiters.isOver();
     }
 
     @Override
@@ -383,7 +310,7 @@ final class Engine implements LeaseClient {
         if (!isClosing.compareAndSet(false, true)) {
             return Optional.empty();
         }
-        acquirer.stopWaiting();
+        waiters.stop();
         watches.forEach(KeyWatch::close);
         return Optional.of(freeEverything());
     }

@@ -56,9 +56,10 @@ final class HeldLease {
     final LeaseGuard guard;
     final Fence fence;
 
-    /** Whether a release made the grant. It then lasts for a part of its ttl, until the first heartbeat. */
-    final boolean isClaim;
+    /** When the first window began. */
+    final long validFrom;
 
+    /** When the client learnt of the grant. It may have waited in the queue since {@link #validFrom}. */
     final long grantedAt;
 
     /** Heartbeats without an answer since the last one that had one. */
@@ -101,9 +102,8 @@ final class HeldLease {
         this.clock = clock;
         this.onEnd = onEnd;
         this.phase = new AtomicReference<>(window);
-        this.isClaim = window.length() < timing.windowNanos(guard.ttl());
-        // the window of a claim began when the waiter joined the queue, and it did not hold the key then
-        this.grantedAt = isClaim ? clock.nanoTime() : window.start().nano();
+        this.validFrom = window.start().nano();
+        this.grantedAt = clock.nanoTime();
     }
 
     boolean isHeld() {

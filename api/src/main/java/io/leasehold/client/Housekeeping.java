@@ -7,12 +7,12 @@ import io.leasehold.LeaseAdmin.Forgotten;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
-import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderTraits;
+import io.leasehold.client.ValidityClock.Timing;
+import io.leasehold.spi.CleanupProgress;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +35,7 @@ final class Housekeeping implements AutoCloseable {
     private final Duration retention;
     private final CheckpointHook checkpointHook;
     private final @Nullable Thread shutdownHook;
+    private volatile @Nullable Long cleanedNanos;
 
     Housekeeping(Engine engine, EngineBuilder builder) {
         this.engine = engine;
@@ -43,7 +44,7 @@ final class Housekeeping implements AutoCloseable {
         this.checkpointHook = new CheckpointHook(Housekeeping.class.getClassLoader(), engine::loseAll);
         // the JVM shuts down: no new work begins here, and the application ends what it has begun
         this.shutdownHook =
-                builder.stopsWaitingAtShutdown ? new Thread(engine.acquirer::stopWaiting, "leasehold-shutdown") : null;
+                builder.stopsWaitingAtShutdown ? new Thread(engine.waiters::stop, "leasehold-shutdown") : null;
         if (shutdownHook != null) {
             Runtime.getRuntime().addShutdownHook(shutdownHook);
         }
@@ -60,16 +61,23 @@ final class Housekeeping implements AutoCloseable {
      */
     private void cleanLater() {
         Duration pause = HOUR.plusSeconds((long) (HOUR.toSeconds() * engine.random.nextDouble()));
-        engine.threads.requestAfter(pause, this::clean);
+        engine.threads.requestAfter(pause, () -> clean(false));
     }
 
-    private void clean() {
+    /** Where the store tells no ages, the first pass only begins to observe the leases and sessions of dead clients. The second deletes them. */
+    private void clean(boolean isSecondPass) {
         try {
-            if (engine.traits().capabilities().contains(Capability.FORGETS_KEYS) && isDue()) {
+            if (engine.traits().capabilities().contains(Capability.FORGETS_KEYS) && (isSecondPass || isDue())) {
                 Forgotten forgotten = engine.provider.admin().orElseThrow().forget("", retention, DAY);
                 if (forgotten.keys() > 0) {
                     LOG.info("forgot {} keys that nobody has used for {}", forgotten.keys(), Durations.text(retention));
                 }
+                if (!isSecondPass && !forgotten.retryAfter().isZero()) {
+                    Duration pause = Timing.min(HOUR, forgotten.retryAfter().plusSeconds(1));
+                    engine.threads.requestAfter(pause, () -> clean(true));
+                    return;
+                }
+                cleanedNanos = clock.nanoTime();
             }
         } catch (LeaseException e) {
             LOG.info("keys that nobody uses could not be forgotten; trying again in an hour: {}", e.toString());
@@ -80,12 +88,12 @@ final class Housekeeping implements AutoCloseable {
     }
 
     private boolean isDue() throws InterruptedException {
-        Instant yesterday = Instant.ofEpochMilli(clock.wallMillis()).minus(DAY);
-        return engine.provider
-                .inspect(LeaseAdmin.CLEANUP, Engine.READ_TIMEOUT)
-                .map(LeaseRecord::acquiredAt)
-                .filter(yesterday::isBefore)
-                .isEmpty();
+        Long cleaned = cleanedNanos;
+        return (cleaned == null || clock.nanoTime() - cleaned >= DAY.toNanos())
+                && engine.provider
+                        .inspect(LeaseAdmin.CLEANUP, Engine.READ_TIMEOUT)
+                        .map(cleanup -> CleanupProgress.isDue(cleanup, retention, engine.clock.wallTime()))
+                        .orElse(true);
     }
 
     @Override

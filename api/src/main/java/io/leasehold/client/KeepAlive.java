@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
@@ -16,11 +17,14 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,9 +56,7 @@ final class KeepAlive {
     }
 
     void start(HeldLease lease) {
-        // a claim would end before the first period does
-        Duration first = lease.isClaim ? lease.remaining().dividedBy(3) : jittered(lease.timing.period());
-        heartbeatAfter(lease, first, lease.grantedAt);
+        heartbeatAfter(lease, jittered(lease.timing.period()), lease.validFrom);
     }
 
     private Duration jittered(Duration period) {
@@ -108,7 +110,8 @@ final class KeepAlive {
         }
         Heartbeat heartbeat;
         try {
-            heartbeat = new Heartbeat(lease.guard, lease.spec.term().getAsLong(), engine.leases.size() >= shareFrom);
+            heartbeat = new Heartbeat(
+                    lease.guard, lease.spec.term().getAsLong(), engine.leases.size() >= shareFrom && mayShare());
         } catch (RuntimeException | Error e) { // the application's code: it may cost this lease, but no other
             if (lease.misses.get() == 0) {
                 LOG.warn(
@@ -133,6 +136,11 @@ final class KeepAlive {
             Thread.currentThread().interrupt();
             missed(lease, start.nano(), e);
         }
+    }
+
+    /** Asked each time, because a provider may withdraw it. */
+    private boolean mayShare() {
+        return !engine.traits().withdrawn().containsKey(Capability.BATCHED_HEARTBEATS);
     }
 
     private static boolean isWanted(HeldLease lease) {
@@ -205,13 +213,19 @@ final class KeepAlive {
 
         private final SharedHeartbeat shared;
         private final Map<LeaseId, HeldLease> leases = new ConcurrentHashMap<>();
+
+        /** Those that the heartbeat under way extends. One that leaves is not among them, also if it comes back. */
+        private final Set<LeaseId> asked = ConcurrentHashMap.newKeySet();
+
         private final AtomicInteger misses = new AtomicInteger();
 
         /** Of the lease that wants the most heartbeats. */
         private volatile Timing timing;
 
-        /** Whether another lease of the same kind was answered after this group was not. */
-        private volatile boolean othersAreAnswered;
+        /** The lease that has asked alone since the last heartbeat got no answer; else null. */
+        private volatile @Nullable HeldLease probe;
+
+        private final AtomicBoolean isChecking = new AtomicBoolean();
 
         private volatile boolean isOver;
 
@@ -243,9 +257,6 @@ final class KeepAlive {
         }
 
         void join(HeldLease lease) {
-            if (misses.get() > 0) {
-                othersAreAnswered = true;
-            }
             if (lease.timing.period().compareTo(timing.period()) < 0) {
                 timing = lease.timing;
             }
@@ -256,23 +267,31 @@ final class KeepAlive {
             }
         }
 
-        void remove(HeldLease lease) {
-            if (leases.remove(lease.fence.leaseId(), lease)) {
+        /** False if it has left before. */
+        boolean remove(HeldLease lease) {
+            boolean wasHere = leases.remove(lease.fence.leaseId(), lease);
+            if (wasHere) {
+                asked.remove(lease.fence.leaseId());
                 lease.group = null;
                 shared.leave(lease.fence.leaseId());
             }
+            return wasHere;
         }
 
         /** The lease leaves, and sends a heartbeat of its own now. */
         private void goAlone(HeldLease lease) {
-            remove(lease);
-            KeepAlive.this.watchExpiry(lease);
-            engine.threads.heartbeat(() -> send(lease));
+            if (remove(lease)) {
+                KeepAlive.this.watchExpiry(lease);
+                engine.threads.heartbeat(() -> send(lease));
+            }
         }
 
         private void heartbeat() {
             engine.leaks.noticeDropped();
-            leases.values().stream().filter(lease -> !mayBeShared(lease)).forEach(this::goAlone);
+            boolean mayShare = mayShare();
+            leases.values().stream()
+                    .filter(lease -> !mayShare || !mayBeShared(lease))
+                    .forEach(this::goAlone);
             synchronized (groups) {
                 if (leases.isEmpty()) {
                     groups.remove(shared);
@@ -281,17 +300,41 @@ final class KeepAlive {
                 }
             }
             // the answer does not count for leases that come while it is under way
-            List<HeldLease> asked = List.copyOf(leases.values());
+            asked.clear();
+            asked.addAll(leases.keySet());
             Start start = engine.clock.start();
             try {
                 Duration timeout = timing.heartbeatTimeout(misses.get(), shortestRemaining());
-                answered(asked, start, engine.provider.heartbeat(shared, timeout));
+                answered(start, engine.provider.heartbeat(shared, timeout));
             } catch (RuntimeException | Error e) {
                 missed(start, e);
+                return;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 missed(start, e);
+                return;
             }
+            check();
+        }
+
+        /** The next heartbeat is scheduled already, so slow reads delay nothing. */
+        private void check() {
+            if (!isChecking.compareAndSet(false, true)) {
+                return;
+            }
+            try {
+                goAlone(shared.check(timing.requestTimeout()));
+            } catch (RuntimeException e) {
+                LOG.debug("the records of shared leases could not be checked", e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } finally {
+                isChecking.set(false);
+            }
+        }
+
+        private void goAlone(Collection<LeaseId> notExtended) {
+            notExtended.stream().map(leases::get).filter(Objects::nonNull).forEach(this::goAlone);
         }
 
         /** A lease that was dropped, or whose term has moved on or is not known now, finds out with a heartbeat of its own. */
@@ -304,17 +347,12 @@ final class KeepAlive {
             }
         }
 
-        private void answered(List<HeldLease> asked, Start start, Collection<LeaseId> notExtended) {
-            for (LeaseId id : notExtended) {
-                HeldLease lease = leases.get(id);
-                if (lease != null) {
-                    goAlone(lease);
-                }
-            }
-            asked.stream().filter(lease -> lease.group == this).forEach(lease -> extend(lease, start));
+        private void answered(Start start, Collection<LeaseId> notExtended) {
+            goAlone(notExtended);
+            asked.stream().map(leases::get).filter(Objects::nonNull).forEach(lease -> extend(lease, start));
             engine.threads.deliverEvents();
             misses.set(0);
-            othersAreAnswered = false;
+            probe = null;
             heartbeatAfter(timing.period(), start.nano());
         }
 
@@ -324,10 +362,15 @@ final class KeepAlive {
          */
         private void missed(Start start, Throwable why) {
             misses.incrementAndGet();
+            HeldLease last = probe;
+            boolean othersAreAnswered = last != null && last.isHeld() && last.misses.get() == 0;
             leases.values().stream().filter(KeepAlive::isWanted).forEach(lease -> tellMissed(lease, start.nano(), why));
             leases.values().stream()
                     .limit(othersAreAnswered ? Long.MAX_VALUE : 1)
-                    .forEach(this::goAlone);
+                    .forEach(lease -> {
+                        probe = lease;
+                        goAlone(lease);
+                    });
             heartbeatAfter(pauseAfterMiss(timing), engine.clock.nanoTime());
         }
     }

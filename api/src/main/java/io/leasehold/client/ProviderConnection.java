@@ -200,6 +200,11 @@ final class ProviderConnection implements AutoCloseable {
         return watch(key, opened -> opened.watch(key, mayHaveChanged), mayHaveChanged);
     }
 
+    /** Asks for hints that the key may be free. */
+    Watch watchFree(String key, Runnable mayBeFree) {
+        return watch(key, opened -> opened.watchFree(key, mayBeFree), mayBeFree);
+    }
+
     /** Asks for hints that the turn of our waiter may have come. */
     Watch watchTurn(String key, Runnable mayBeMyTurn) {
         return watch(key, opened -> opened.watchTurn(key, mayBeMyTurn), mayBeMyTurn);

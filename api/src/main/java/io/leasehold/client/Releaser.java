@@ -6,9 +6,9 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
-import io.leasehold.client.Acquirer.KeyCache;
 import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
@@ -16,10 +16,13 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -38,6 +41,8 @@ final class Releaser {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(20);
+    private static final Set<LossReason> MAY_STILL_BE_NAMED =
+            Set.of(LossReason.EXPIRED, LossReason.FENCED, LossReason.REVOKED);
 
     private final Engine engine;
     private final Map<LeaseId, PendingRelease> pending = new ConcurrentHashMap<>();
@@ -49,21 +54,41 @@ final class Releaser {
     /** A release that the back end has not confirmed. */
     private record PendingRelease(ReleaseRequest request, Timing timing, long since) {}
 
-    /** Ends a lease and frees its key. If the lease was lost before, there is nothing to free. */
+    /** Ends a lease and frees its key. Only now is its work over, so the key of a lease that was lost is freed here too, in the background. */
     void release(HeldLease lease) throws InterruptedException {
         engine.call(() -> {
             lease.end(LossReason.RESIGNED);
-            if (lease.endReason() == LossReason.RESIGNED && !lease.isFreed) {
-                Duration held = Duration.ofNanos(engine.clock.nanoTime() - lease.grantedAt);
-                if (lease.isUnused || held.compareTo(lease.timing.minimumHold()) >= 0) {
+            Duration hold = lease.isUnused
+                    ? Duration.ZERO
+                    : lease.timing.minimumHold().minusNanos(engine.clock.nanoTime() - lease.grantedAt);
+            if (lease.endReason() != LossReason.RESIGNED) {
+                releaseLost(lease, hold);
+            } else if (!lease.isFreed) {
+                if (hold.isNegative() || hold.isZero()) {
                     releaseNow(new ReleaseRequest(lease.fence.key(), lease.fence.leaseId()), lease.timing);
                 } else {
-                    keepTaken(lease, lease.timing.minimumHold().minus(held));
+                    keepTaken(lease, hold);
                 }
                 lease.isFreed = true;
             }
             return lease;
         });
+    }
+
+    /** The record may still name a lease that was lost, and others would wait for nothing. */
+    void releaseLost(HeldLease lease, Duration delay) {
+        if (!lease.isFreed && MAY_STILL_BE_NAMED.contains(lease.endReason())) {
+            lease.isFreed = true;
+            giveUpAfter(delay, lease.fence.leaseId(), lease);
+        }
+    }
+
+    private void giveUpAfter(Duration delay, LeaseId leaseId, HeldLease lease) {
+        if (delay.isNegative() || delay.isZero()) {
+            giveUp(lease.fence.key(), leaseId, lease.timing);
+        } else {
+            engine.threads.requestAfter(delay, () -> giveUp(lease.fence.key(), leaseId, lease.timing));
+        }
     }
 
     /** As {@link #release}, for the benefit of one holder. False if the lease was over before. */
@@ -119,16 +144,29 @@ final class Releaser {
                 Timing.max(engine.traits().smallestTtl(), Duration.ofMillis(left.toMillis() + 1)),
                 guard.token().term(),
                 Reclaim.OWN_HOLDER,
-                lease.spec.attributes());
+                markedAsMinimumHold(lease.spec.attributes()));
         KeyCache.granted(rest.leaseId());
-        engine.threads.requestAfter(left, () -> giveUp(guard.key(), rest.leaseId(), lease.timing));
+        long sent = engine.clock.nanoTime();
+        boolean isReplaced = false;
         try {
-            AcquireResult unused = engine.provider.acquire(rest, lease.timing.requestTimeout());
-        } catch (LeaseException | InterruptedException e) {
-            // nothing extends the old lease any more; it ends with its ttl, or here
-            engine.threads.requestAfter(left, () -> giveUp(guard.key(), guard.leaseId(), lease.timing));
-            throw e;
+            isReplaced = engine.provider.acquire(rest, lease.timing.requestTimeout()) instanceof AcquireResult.Granted;
+        } finally { // not before the answer: the release could overtake the request
+            Duration later = left.minusNanos(engine.clock.nanoTime() - sent);
+            giveUpAfter(later, rest.leaseId(), lease);
+            if (!isReplaced) { // nothing extends the old lease any more; it ends with its ttl, or here
+                giveUpAfter(later, guard.leaseId(), lease);
+            }
         }
+    }
+
+    /** The application's attributes stay if there is room for them. */
+    private static Map<String, String> markedAsMinimumHold(Map<String, String> attributes) {
+        Map<String, String> marked = new HashMap<>(attributes);
+        marked.put(LeaseSpec.MINIMUM_HOLD, "");
+        int bytes = marked.entrySet().stream()
+                .mapToInt(entry -> (entry.getKey() + entry.getValue()).getBytes(StandardCharsets.UTF_8).length)
+                .sum();
+        return bytes <= AcquireRequest.MAX_ATTRIBUTE_BYTES ? marked : Map.of(LeaseSpec.MINIMUM_HOLD, "");
     }
 
     /** How long {@link #releaseNow} takes at most, in nanoseconds. */
@@ -174,7 +212,7 @@ final class Releaser {
             pending.remove(request.leaseId());
             KeyCache.freed(request.leaseId());
             emit(request, result instanceof ReleaseResult.Released ? "released" : "not held", sent);
-            engine.acquirer.released(
+            engine.waiters.released(
                     request.key(), result instanceof ReleaseResult.Released released && released.handedOn());
         } catch (LeaseException e) {
             emit(request, String.valueOf(e.getMessage()), sent);
@@ -190,7 +228,7 @@ final class Releaser {
         });
     }
 
-    /** Gives up an attempt, or a lease that was lost, in the background. */
+    /** Gives up an attempt or a lease in the background. */
     void giveUp(String key, LeaseId leaseId, Timing timing) {
         PendingRelease release = new PendingRelease(new ReleaseRequest(key, leaseId), timing, engine.clock.nanoTime());
         pending.put(leaseId, release);

@@ -5,6 +5,7 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.OptionalLong;
 
 /**
@@ -61,6 +62,11 @@ final class ValidityClock {
 
     long nanoTime() {
         return clock.nanoTime();
+    }
+
+    /** No holder depends on it. */
+    Instant wallTime() {
+        return Instant.ofEpochMilli(clock.wallMillis());
     }
 
     /** To be called before a request is handed to the driver. */

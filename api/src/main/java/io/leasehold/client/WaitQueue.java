@@ -1,28 +1,26 @@
 package io.leasehold.client;
 
-import io.leasehold.Capability;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
-import io.leasehold.client.Acquirer.PendingAcquire;
 import io.leasehold.client.ValidityClock.Timing;
-import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The callers that wait for one key. The first one tries when a hint comes, when the current grant should have ended, and now and then in case a
- * hint was lost. A hint is never a grant (rule 9.4).
+ * The callers that wait for one key. The first one tries when a hint comes, when the current grant should have ended, and when its {@link WaitPlan}
+ * says so. A hint is never a grant (rule 9.4).
  */
 final class WaitQueue {
 
@@ -40,14 +38,7 @@ final class WaitQueue {
         ENDED
     }
 
-    /** At least so often a caller looks whose turn is not next: it notices a dead holder within a quarter of its ttl. A provider may declare fewer. */
-    private static final int LOOKS_PER_TTL = 4;
-
-    /** At least so often the one looks whose turn is next: it must see its turn while the claim lasts. */
-    private static final int LOOKS_PER_CLAIM = 2;
-
     private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-    private static final Duration SHORTEST_WAIT = Duration.ofMillis(10);
 
     /** After a hint that told nothing new: a back end that hints at each refused try must not make the client spin (rule 9.3). */
     private static final Duration PAUSE_AFTER_IDLE_HINT = Duration.ofMillis(20);
@@ -60,12 +51,16 @@ final class WaitQueue {
     private State state = State.TRYING;
     private final Deque<PendingAcquire> callers = new ArrayDeque<>();
     private Watch watch = Watch.NONE;
+
+    /** The further watches, by key: of the record, and of its session. */
+    private final Map<String, Watch> followed = new HashMap<>();
+
     private LeaseScheduler.Timer timer = () -> {};
 
     // only a try writes these, and there is one at a time
     private Duration pause = FIRST_PAUSE;
     private @Nullable LeaseRecord lastMet;
-    private long metGrantAt;
+    private volatile boolean isNotified = true;
     private volatile @Nullable PendingAcquire lastRefused;
 
     /** {@code onEnd} is called when nobody waits any more. */
@@ -157,35 +152,41 @@ final class WaitQueue {
         LeaseRecord record = held.record();
         LeaseRecord before = lastMet;
         lastMet = record;
-        if (before == null || before.generation() != record.generation()) {
-            metGrantAt = engine.clock.nanoTime();
+        if (first.staysInVain(held)) {
+            first.result.completeExceptionally(first.refusal());
+            return Rest.NONE;
         }
-        Duration look = untilNextLook(first, held);
-        return new Rest(look, record.equals(before) ? Timing.min(look, PAUSE_AFTER_IDLE_HINT) : Duration.ZERO);
+        WaitPlan plan = WaitPlan.after(held, first, engine.traits(), engine.random);
+        isNotified = plan.isNotified();
+        follow(plan.followedKeys());
+        Duration poll = plan.untilNextPoll();
+        return new Rest(poll, record.equals(before) ? Timing.min(poll, PAUSE_AFTER_IDLE_HINT) : Duration.ZERO);
     }
 
-    private Duration untilNextLook(PendingAcquire first, HeldByOther held) {
-        LeaseRecord record = held.record();
-        ProviderTraits traits = engine.traits();
-        OptionalInt inFront = first.inFront(record);
-        int looks = Math.max(1, Math.min(LOOKS_PER_TTL, traits.requestsPerTtlWaiting()));
-        Duration look = inFront.equals(OptionalInt.of(0))
-                ? LeaseRules.claimOf(first.timing.publishedTtl()).dividedBy(LOOKS_PER_CLAIM)
-                : record.ttl().dividedBy(looks);
-        if (inFront.isPresent() && !traits.capabilities().contains(Capability.PUSH_WATCH)) {
-            look = Timing.min(look, untilNextPoll(inFront.getAsInt(), traits.pollInterval()));
+    /** Opens and closes watches, outside of the monitor: they may hint at once. */
+    private void follow(List<String> keys) {
+        List<String> missing;
+        List<Watch> toClose = new ArrayList<>();
+        synchronized (this) {
+            if (keys.isEmpty() && followed.isEmpty()) {
+                return;
+            }
+            missing = keys.stream()
+                    .filter(wanted -> !followed.containsKey(wanted))
+                    .toList();
+            followed.entrySet().removeIf(open -> !keys.contains(open.getKey()) && toClose.add(open.getValue()));
         }
-        Duration jittered = Duration.ofNanos((long) (look.toNanos() * (1 + engine.random.nextDouble() / 10)));
-        return Timing.max(SHORTEST_WAIT, Timing.min(jittered, held.retryAfter().plusMillis(1)));
-    }
-
-    /**
-     * A grant that has lasted for long will hardly end soon, and a caller has to wait for the turns of all in front of it. So the client notices a
-     * release early where turns are short, and a long wait costs few requests.
-     */
-    private Duration untilNextPoll(int inFront, Duration shortest) {
-        Duration half = Duration.ofNanos(engine.clock.nanoTime() - metGrantAt).dividedBy(2);
-        return Timing.max(shortest, half).multipliedBy(Math.max(1, inFront));
+        for (String wanted : missing) {
+            Watch opened = engine.provider.watchFree(wanted, this::wake);
+            synchronized (this) {
+                if (state == State.ENDED) {
+                    toClose.add(opened);
+                } else {
+                    followed.put(wanted, opened);
+                }
+            }
+        }
+        toClose.forEach(Watch::close);
     }
 
     /** While the back end does not answer, each pause is twice as long as the one before, and hints are not followed. */
@@ -221,7 +222,13 @@ final class WaitQueue {
                 state = State.TRYING_LAST;
                 return;
             }
-            next = remove(caller);
+            if (callers.peekFirst() == caller && !isNotified && !caller.result.isDone()) {
+                state = State.TRYING_LAST; // its turn may have come unseen
+                timer.cancel();
+                next = () -> caller.run(() -> tryFor(caller), engine.threads);
+            } else {
+                next = remove(caller);
+            }
         }
         next.run();
     }
@@ -255,7 +262,10 @@ final class WaitQueue {
         state = State.ENDED;
         timer.cancel();
         onEnd.accept(this);
-        return watch;
+        List<Watch> open = new ArrayList<>(followed.values());
+        open.add(watch);
+        followed.clear();
+        return () -> open.forEach(Watch::close);
     }
 
     /** The client closes and tells all who wait. A try that is under way may never end, because its thread ends with the client. */

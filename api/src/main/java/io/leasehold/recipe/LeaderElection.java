@@ -249,11 +249,12 @@ public final class LeaderElection implements AutoCloseable {
                 Optional<HolderId> successor = over.join();
                 if (held && successor.isPresent()) {
                     lease.handOver(successor.get());
-                } else if (held) {
+                } else { // also a lease that was lost: its work has ended now
                     lease.release();
                 }
                 freed.complete(held);
             } catch (LeaseLostException e) {
+                lease.close();
                 freed.complete(false);
             } catch (InterruptedException | RuntimeException e) {
                 LOG.warn(

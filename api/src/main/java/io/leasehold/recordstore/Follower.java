@@ -3,6 +3,7 @@ package io.leasehold.recordstore;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordStore.Changes;
 import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.spi.LeaseRules;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.slf4j.Logger;
@@ -21,9 +22,9 @@ final class Follower implements Changes {
     enum Interest {
         /** All but a heartbeat. */
         CHANGES,
-        /** What may have freed the key: all but a heartbeat, and a grant that no release made. */
+        /** What may have freed the key, raised its term, or ended the wait of an attempt of this process. */
         FREE,
-        /** What may have brought the turn of a waiter of this process: as FREE, but nothing while it stands in the queue. */
+        /** As FREE, for a waiter that asks anyway when the watch begins. */
         TURN
     }
 
@@ -68,26 +69,43 @@ final class Follower implements Changes {
         }
         LeaseRecord record = stored.record();
         last = Optional.of(record);
-        boolean isTurnOfOther = interest == Interest.TURN && record.namesLease() && memory.onlyWaits(record);
+        if (Session.isSession(record)) { // a waiter follows it only to know when its last heartbeat came
+            memory.saw(stored);
+            return interest == Interest.CHANGES;
+        }
         if (record.leaseId().filter(memory::issued).isEmpty()) {
             memory.learn(record, stored.version());
             memory.saw(stored);
         }
-        return !isTurnOfOther && (before.isEmpty() || matters(before.get(), record));
+        if (before.isEmpty()) {
+            boolean staysWithOthers =
+                    record.namesLease() && record.term() == record.grantedTerm() && !memory.isTurn(record);
+            return interest != Interest.TURN || !staysWithOthers;
+        }
+        return interest == Interest.CHANGES
+                ? !isHeartbeat(before.get(), record)
+                : concernsWaiters(before.get(), record);
     }
 
-    private boolean matters(LeaseRecord before, LeaseRecord after) {
-        boolean isHeartbeat = after.namesLease()
+    private static boolean isHeartbeat(LeaseRecord before, LeaseRecord after) {
+        return after.namesLease()
                 && after.equals(before.toBuilder()
                         .beat(after.beat())
                         .expiresAt(after.expiresAt())
                         .session(after.session())
                         .build());
-        // a raised term is told: who waits under a lower one waits in vain. So is a claim: a release made it
-        boolean isGrant = after.namesLease()
-                && after.generation() > before.generation()
-                && after.term() == before.term()
-                && after.claim().isZero();
-        return !isHeartbeat && (!isGrant || interest == Interest.CHANGES);
+    }
+
+    /** A write that leaves the key with others wakes nobody. Who waits under a lower term waits in vain, and so does who has lost its place. */
+    private boolean concernsWaiters(LeaseRecord before, LeaseRecord after) {
+        if (after.term() != before.term() || (memory.isTurn(after) && after.generation() != before.generation())) {
+            return true;
+        }
+        if (!after.namesLease()) {
+            return after.reservedFor().isEmpty() || !LeaseRules.keepsAge(before, after);
+        }
+        // the first waiter has to know which session to follow
+        boolean hasNewSession = !after.session().isEmpty() && !after.session().equals(before.session());
+        return memory.hasPlace(before) && (!memory.hasPlace(after) || (hasNewSession && memory.isFirst(after)));
     }
 }

@@ -3,6 +3,7 @@ package io.leasehold.recordstore;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,16 +69,24 @@ public final class InMemoryRecordStore implements RecordStore {
 
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) {
-        Row next = new Row(record, Version.of(table.versions.incrementAndGet()), clock, clock.nanoTime());
+        return write(key, expected, record, true);
+    }
+
+    private Written write(String key, Version expected, LeaseRecord record, boolean keepsAge) {
+        Version next = Version.of(table.versions.incrementAndGet());
         Row now = table.rows.compute(key, (same, current) -> {
-            Version version = current == null ? Version.ABSENT : current.version();
-            return version.equals(expected) ? next : current;
+            if (!expected.equals(current == null ? Version.ABSENT : current.version())) {
+                return current;
+            }
+            return current != null && keepsAge && LeaseRules.keepsAge(current.record(), record)
+                    ? new Row(record, next, current.clock(), current.writtenAt())
+                    : new Row(record, next, clock, clock.nanoTime());
         });
-        if (!next.equals(now)) {
+        if (now == null || !now.version().equals(next)) {
             return now == null ? Written.REFUSED : Written.refusedFor(stored(now));
         }
-        table.watchers.getOrDefault(key, List.of()).forEach(watcher -> watcher.wrote(() -> stored(next)));
-        return Written.as(next.version());
+        table.watchers.getOrDefault(key, List.of()).forEach(watcher -> watcher.wrote(() -> stored(now)));
+        return Written.as(next);
     }
 
     @Override
@@ -92,7 +101,7 @@ public final class InMemoryRecordStore implements RecordStore {
         do {
             Version current =
                     read(record.key(), Duration.ZERO).map(Stored::version).orElse(Version.ABSENT);
-            answer = compareAndSet(record.key(), current, record, Duration.ZERO);
+            answer = write(record.key(), current, record, false);
         } while (answer.version().isEmpty());
     }
 

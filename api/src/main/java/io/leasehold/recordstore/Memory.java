@@ -2,14 +2,15 @@ package io.leasehold.recordstore;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.leasehold.HolderId;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.RecordStoreProvider.Observations;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -26,16 +27,17 @@ final class Memory {
     /** How much later each waiter may take a lease that is over than the one in front of it. */
     private static final Duration HEAD_START = Duration.ofMillis(20);
 
-    private static final int SESSIONS = 10_000;
+    private static final long LONG_AGO_NANOS = ProviderTraits.LARGEST_TTL.toNanos();
 
     final LeaseClock clock;
     private final RecordStore store;
     private final Observations observations;
-    private final HolderWitness witness;
+    private volatile HolderWitness witness;
     private final Cache<String, Known> records;
     private final Cache<LeaseId, Long> heartbeats;
-    private final Cache<LeaseId, Boolean> waiting;
-    private final Cache<String, Session> sessions = cache(SESSIONS);
+
+    /** When own attempts joined a queue. All who stand behind them joined later. */
+    private final Cache<LeaseId, Long> waiting;
 
     /** A record and its version. */
     record Known(LeaseRecord record, Version version) {}
@@ -62,7 +64,7 @@ final class Memory {
                 .build();
     }
 
-    /** For people. Nothing depends on it. */
+    /** No holder depends on it. */
     Instant wallTime() {
         return Instant.ofEpochMilli(clock.wallMillis());
     }
@@ -79,9 +81,21 @@ final class Memory {
         records.invalidate(key);
     }
 
-    /** An acquire of this lease id is about to be sent. A repeated request does not make the attempt younger. */
-    void attempted(LeaseId leaseId, long sentNanos) {
+    /**
+     * A grant to this lease id is about to be sent. A repeated request does not make the attempt younger.
+     *
+     * @param hasWaiters whether the grant takes over a queue, whose waiters may have joined at any time
+     */
+    void attempted(LeaseId leaseId, long sentNanos, boolean hasWaiters) {
         heartbeats.asMap().putIfAbsent(leaseId, sentNanos);
+        if (hasWaiters) {
+            waiting.asMap().putIfAbsent(leaseId, sentNanos - LONG_AGO_NANOS);
+        }
+    }
+
+    /** Somebody else has the key. If the attempt has sent a grant, that was refused, and its time has not begun. */
+    void notGranted(LeaseId leaseId) {
+        heartbeats.invalidate(leaseId);
     }
 
     /** A grant or heartbeat that was sent at that time was applied. */
@@ -101,19 +115,36 @@ final class Memory {
     }
 
     /** An attempt of this process is about to take a place in a queue. */
-    void waits(LeaseId leaseId) {
-        waiting.put(leaseId, true);
+    void waits(LeaseId leaseId, long sentNanos) {
+        waiting.put(leaseId, sentNanos);
     }
 
-    /** Whether attempts of this process stand in the queue of the record, and none of them was granted the key. */
-    boolean onlyWaits(LeaseRecord record) {
-        boolean isTurn = record.leaseId().filter(this::waited).isPresent();
-        return !isTurn
-                && record.queue().stream().map(LeaseRecord.Waiter::leaseId).anyMatch(this::waited);
+    /** Whether all waiters of an own lease have surely joined within that time. */
+    boolean hasQueueFormedWithin(LeaseRecord own, Duration time) {
+        LeaseId id = own.leaseId().orElseThrow();
+        Long since = waiting.getIfPresent(id);
+        if (since == null && own.beat() == 0) {
+            since = heartbeats.getIfPresent(id); // the key was free
+        }
+        return since != null && clock.nanoTime() - since < time.toNanos();
+    }
+
+    /** Whether the record grants the key to an attempt of this process that has waited. */
+    boolean isTurn(LeaseRecord record) {
+        return !record.claim().isZero() && record.leaseId().filter(this::waited).isPresent();
+    }
+
+    /** Whether an attempt of this process stands in the queue of the record. */
+    boolean hasPlace(LeaseRecord record) {
+        return record.queue().stream().anyMatch(waiter -> waited(waiter.leaseId()));
+    }
+
+    boolean isFirst(LeaseRecord record) {
+        return !record.queue().isEmpty() && waited(record.queue().get(0).leaseId());
     }
 
     private boolean waited(LeaseId leaseId) {
-        return waiting.getIfPresent(leaseId) != null;
+        return waiting.asMap().containsKey(leaseId);
     }
 
     /** Whether this process asked for that lease. */
@@ -132,18 +163,22 @@ final class Memory {
     }
 
     /**
-     * How long somebody else's lease or reservation still lasts: until this client knows that lease id and heartbeat were unchanged for the ttl of the
-     * record (rule 5.4). It knows this from its own monotonic clock, and from how old the store says that the record is.
+     * How long somebody else's lease, reservation or session still lasts: until this client knows that its {@link LeaseRules#signOfLife} was unchanged
+     * for the ttl of the record (rule 5.4). It knows this from its own monotonic clock, and from how old the store says that the record is.
      *
+     * @param session the one that the record names, as it was read after the record. If it was not read, it counts as alive
      * @param inFront how many waiters are in front of the contender
      * @return zero if there is none or it is over, else at least 1 ms
      */
-    Duration remaining(LeaseRecord record, int inFront) {
-        Optional<String> mark = mark(record);
-        if (mark.isEmpty()) {
+    Duration remaining(LeaseRecord record, Optional<Session> session, int inFront) {
+        Optional<String> sign = LeaseRules.signOfLife(record);
+        if (sign.isEmpty()) {
             return Duration.ZERO;
         }
-        Duration left = record.lasts().plus(HEAD_START.multipliedBy(inFront)).minus(silentFor(record, mark.get()));
+        Duration silence = record.session().isEmpty()
+                ? unchangedFor(record.key(), sign.get(), Duration.ZERO)
+                : session.map(keeper -> silentFor(record, sign.get(), keeper)).orElse(Duration.ZERO);
+        Duration left = record.lasts().plus(HEAD_START.multipliedBy(inFront)).minus(silence);
         boolean isProvablyGone = record.namesLease()
                 && record.process().filter(witness::isProvablyGone).isPresent();
         if (left.isNegative() || left.isZero() || isProvablyGone) {
@@ -152,31 +187,21 @@ final class Memory {
         return left.compareTo(LEAST) < 0 ? LEAST : left;
     }
 
-    /** What must stay the same for one ttl; empty if the key is free for everybody. */
-    static Optional<String> mark(LeaseRecord record) {
-        if (record.namesLease()) {
-            return record.leaseId().map(id -> "lease " + id + " beat " + record.beat());
+    /**
+     * How long nobody has extended a lease that names a session. If the session keeps its slot, it has been written after the record, so only the
+     * session counts. A session without a heartbeat may have been deleted a moment ago, so both count then.
+     */
+    private Duration silentFor(LeaseRecord record, String sign, Session session) {
+        Duration ofSession = silentFor(session, Duration.ZERO);
+        if (session.keeps(record)) {
+            return session.isOver() ? record.ttl().plus(ofSession) : ofSession;
         }
-        String released = record.lastReleased().map(LeaseId::toString).orElse("");
-        return record.reservedFor().map(HolderId::text).map(successor -> "released " + released + " for " + successor);
+        Duration ofRecord = unchangedFor(record.key(), sign, Duration.ZERO);
+        return session.beat() == 0 && ofSession.compareTo(ofRecord) < 0 ? ofSession : ofRecord;
     }
 
-    /**
-     * How long nobody has extended a lease or reservation. If the session keeps its slot, the session has been written after the record, so only the
-     * session counts. A session that was not read yet is taken for alive.
-     */
-    private Duration silentFor(LeaseRecord record, String mark) {
-        if (!record.session().isEmpty()) {
-            Session session = sessions.getIfPresent(Session.keyOf(record));
-            if (session == null) {
-                return Duration.ZERO;
-            }
-            if (session.keeps().get(Session.slotOf(record))) {
-                Duration unchanged = unchangedFor(session.key(), mark(session), Duration.ZERO);
-                return session.isOver() ? record.ttl().plus(unchanged) : unchanged;
-            }
-        }
-        return unchangedFor(record.key(), mark, Duration.ZERO);
+    private Duration silentFor(Session session, Duration age) {
+        return unchangedFor(session.key(), session.signOfLife(), age);
     }
 
     /**
@@ -190,40 +215,27 @@ final class Memory {
 
     /** The store has just shown this record. */
     void saw(Stored stored) {
-        mark(stored.record()).ifPresent(mark -> {
-            Duration unused = unchangedFor(stored.record().key(), mark, stored.age());
+        LeaseRules.signOfLife(stored.record()).ifPresent(sign -> {
+            Duration unused = unchangedFor(stored.record().key(), sign, stored.age());
         });
     }
 
-    /** The store has just shown the session that keeps a lease, or that there is none yet. */
+    /** The store has just shown the session that keeps a lease, or that there is none. */
     Session sawSession(LeaseRecord lease, Optional<Stored> stored) {
-        String key = Session.keyOf(lease);
-        Session session =
-                stored.map(found -> Session.of(found.record())).orElseGet(() -> Session.unwritten(key, lease.ttl()));
-        Duration unused =
-                unchangedFor(key, mark(session), stored.map(Stored::age).orElse(Duration.ZERO));
-        sessions.put(key, session);
+        Session session = stored.map(found -> Session.of(found.record()))
+                .orElseGet(() -> Session.unwritten(Session.keyOf(lease), lease.ttl()));
+        Duration unused = silentFor(session, stored.map(Stored::age).orElse(Duration.ZERO));
         return session;
     }
 
-    private static String mark(Session session) {
-        return "session beat " + session.beat() + (session.isOver() ? " over" : "");
-    }
-
-    /** Whether the session has been silent for so long that its owner believes in none of its leases any more. */
+    /** Whether the session has been silent for so long that its owner considers none of its leases valid any more. */
     boolean isSilent(Session session) {
-        Duration unchanged = unchangedFor(session.key(), mark(session), Duration.ZERO);
-        return session.beat() > 0 && unchanged.compareTo(session.ttl()) >= 0;
+        return session.beat() > 0 && silentFor(session, Duration.ZERO).compareTo(session.ttl()) >= 0;
     }
 
-    /** The record with the time at which the lease ends, if its session has extended it since. For people. */
-    LeaseRecord shown(LeaseRecord record) {
-        Session session = record.session().isEmpty() ? null : sessions.getIfPresent(Session.keyOf(record));
-        if (session == null || session.isOver() || !session.keeps().get(Session.slotOf(record))) {
-            return record;
-        }
-        boolean isExtended = session.expiresAt().isAfter(record.expiresAt());
-        return isExtended ? record.toBuilder().expiresAt(session.expiresAt()).build() : record;
+    /** From now on, no holder counts as gone before its ttl has passed. */
+    void dropWitness() {
+        witness = HolderWitness.NONE;
     }
 
     /** What a contender needs to prove that this process is gone. */

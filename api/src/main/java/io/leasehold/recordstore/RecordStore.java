@@ -2,6 +2,7 @@ package io.leasehold.recordstore;
 
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -58,6 +59,16 @@ public interface RecordStore extends AutoCloseable {
             return text.isEmpty() ? 0 : Long.parseLong(text);
         }
 
+        /** The same version with a note for {@link #keepsAge}. A store with ages calls this for each version that it returns. */
+        public Version noting(LeaseRecord record) {
+            return new Version(text, LeaseRules.signOfLife(record).orElse(""));
+        }
+
+        /** Whether the age goes on if that record is written on this version, see {@link LeaseRules#keepsAge}. */
+        public boolean keepsAge(LeaseRecord next) {
+            return LeaseRules.signOfLife(next).filter(note::equals).isPresent();
+        }
+
         @Override
         public boolean equals(Object other) {
             return other instanceof Version version && version.text.equals(text);
@@ -73,8 +84,9 @@ public interface RecordStore extends AutoCloseable {
      * A record, as it was read together with its version.
      *
      * @param version of the write that it comes from
-     * @param age how long ago the store applied that write, by the store's own clock. It may be too short, but never too long. A
-     *     store without a clock says zero, and a contender then has to wait for one ttl
+     * @param age how long ago the store applied that write, by the store's own clock. It goes on through the writes for which
+     *     {@link io.leasehold.spi.LeaseRules#keepsAge} is true. It may be too short, but never too long. A store without a clock says zero, and a
+     *     contender then has to wait for one ttl
      */
     record Stored(LeaseRecord record, Version version, Duration age) {
         /** A record of a store that has no clock. */
@@ -188,7 +200,8 @@ public interface RecordStore extends AutoCloseable {
     }
 
     /**
-     * Reads the record of a key. The answer may be old, but never older than what this store has answered for the key before.
+     * Reads the record of a key. The answer shows every write that was answered before the call, to any client. So it may not come
+     * from a cache, or from a replica that lags.
      *
      * @return empty if the key was never written
      * @throws Exception if there is no answer; surely nothing changed
@@ -221,6 +234,25 @@ public interface RecordStore extends AutoCloseable {
     }
 
     /**
+     * Tells whether other clients can see a write before it is as durable as this store promises, as on Redis with replicas. Then no client uses a
+     * grant that it has only seen: it calls {@link #confirm} first. Does not block.
+     */
+    default boolean showsUnconfirmedWrites(String key) {
+        return false;
+    }
+
+    /**
+     * Writes a record that confirms the grant in the record of the expected version, before its holder uses it. The write must be as durable as that
+     * of a grant. The default compares and sets.
+     *
+     * @return see {@link #compareAndSet}
+     * @throws Exception see {@link #compareAndSet}. After {@link io.leasehold.LeaseUnavailableException}, the grant is not used
+     */
+    default Written confirm(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
+        return compareAndSet(key, expected, record, timeout);
+    }
+
+    /**
      * Finds the keys that have a record, for operators and for the cleanup. A list will do. If there may be millions of keys, the store reads
      * them in pages while somebody iterates.
      *
@@ -232,8 +264,7 @@ public interface RecordStore extends AutoCloseable {
 
     /**
      * Deletes the record of a key if the key still has the expected version. A store that implements this declares
-     * {@link io.leasehold.Capability#FORGETS_KEYS} and keeps two promises. A new record of the key never gets an old version. And once a
-     * write was answered, reads of all keys show what was written before it.
+     * {@link io.leasehold.Capability#FORGETS_KEYS} and never gives a new record of the key an old version.
      *
      * @param expected the version that was read before
      * @return whether the record was deleted; false if the key has another version

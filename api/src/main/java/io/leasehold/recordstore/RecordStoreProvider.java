@@ -16,7 +16,6 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
-import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult.StillHeld;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.time.Duration;
@@ -28,8 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * A complete provider over any {@link RecordStore}. A contender takes somebody else's lease only when it knows that the holder has sent
  * no heartbeat for the ttl, and then by compare-and-set on the version that it has seen. It knows this from its own monotonic clock,
- * and from how old the store says that the record is. So no clocks need to be synchronised, and old reads do no harm (rules 5.4, 11.1,
- * 11.4).
+ * and from how old the store says that the record is. So no clocks need to be synchronised (rules 5.4, 11.1, 11.4).
  *
  * <p>If the store does not know how old a record is, a new contender waits for one ttl after its first look.
  * {@link AcquireResult.HeldByOther#retryAfter()} says how much of it is left.
@@ -37,7 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>Requests: a heartbeat or a release is one write. An acquire of a free key is one write if this provider has seen the key before,
  * else a read and a write. If somebody else was faster, a write is followed by a read and another write.
  *
- * <p>If a write gets no answer, the record is read to find out what became of it, see {@link Protocol.Call}.
+ * <p>If a write gets no answer, the record is read to find out what became of it.
  *
  * <p>Has no thread of its own. Thread-safe.
  */
@@ -54,7 +52,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         this.store = settings.store;
         this.context = settings.context;
         this.protocol = new Protocol(settings);
-        this.admin = new StoreAdmin(store, protocol, this::requireOpen);
+        this.admin = new StoreAdmin(protocol, this::requireOpen, () -> keeps(Capability.FORGETS_KEYS));
         this.traits = traits;
     }
 
@@ -72,7 +70,14 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     @Override
     public AcquireResult acquire(AcquireRequest request, Duration timeout) throws InterruptedException {
         requireOpen();
-        return protocol.acquire(wholeMillis(request), 1).run(timeout);
+        Session.requireNoSession(request.key());
+        boolean mayNotJoin = request.turn() == AcquireRequest.Turn.JOIN && !keeps(Capability.FAIR_QUEUE);
+        return protocol.acquire(
+                wholeMillis(mayNotJoin ? request.withTurn(AcquireRequest.Turn.NONE) : request), 1, timeout);
+    }
+
+    private boolean keeps(Capability capability) {
+        return traits.capabilities().contains(capability);
     }
 
     /** The record states the ttl in whole milliseconds; a ttl is only ever rounded up, and the guard tells (rule 13.2). */
@@ -89,23 +94,20 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     @Override
     public HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException {
         requireOpen();
-        HeartbeatResult result = protocol.heartbeat(beat).run(timeout);
-        return result instanceof StillHeld held && beat.mayBeShared()
-                ? new StillHeld(
-                        held.guard(), protocol.sessions.keeperOf(beat.guard().leaseId()))
-                : result;
+        boolean mayNotShare = beat.mayBeShared() && !keeps(Capability.BATCHED_HEARTBEATS);
+        return protocol.heartbeat(mayNotShare ? new Heartbeat(beat.guard(), beat.currentTerm()) : beat, timeout);
     }
 
     @Override
     public ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
         requireOpen();
-        return protocol.release(request).run(timeout);
+        return protocol.release(request, timeout);
     }
 
     @Override
     public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         requireOpen();
-        return protocol.inspect(key).run(timeout);
+        return protocol.inspect(key, timeout);
     }
 
     @Override
@@ -114,7 +116,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     }
 
     /**
-     * Withdraws a promise that the live back end turned out not to keep, and reports it once (rule 14.2). The author of a store calls
+     * Withdraws a promise that the live back end turned out not to keep, and reports it once (rule 14.2). The provider stops using it. The author of a store calls
      * this on any thread, at the opening or later. Does not block.
      *
      * @param capability what is not kept
@@ -123,6 +125,9 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     public synchronized void withdraw(Capability capability, String reason) {
         if (!traits.withdrawn().containsKey(capability)) {
             traits = traits.withdraw(capability, reason);
+            if (capability == Capability.INSTANT_TAKEOVER) {
+                protocol.memory.dropWitness();
+            }
             context.withdrawn(capability, reason);
         }
     }
@@ -133,7 +138,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         return follow(key, Interest.CHANGES, mayHaveChanged);
     }
 
-    /** If the store pushes records, the hint comes for everything but a heartbeat and a grant. */
+    /** If the store pushes records, no hint comes for a write that leaves the key with others. */
     @Override
     public Watch watchFree(String key, Runnable mayBeFree) {
         return follow(key, Interest.FREE, mayBeFree);
@@ -177,7 +182,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            if (traits.capabilities().contains(Capability.FORGETS_KEYS)) {
+            if (keeps(Capability.FORGETS_KEYS)) {
                 protocol.sessions.close();
             }
             store.close();
@@ -199,6 +204,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         HolderWitness witness = HolderWitness.NONE;
         Optional<Observations> observations = Optional.empty();
         int rememberedKeys = REMEMBERED_KEYS;
+        double checksPerSecond = Double.POSITIVE_INFINITY;
         boolean createsFirst;
         String incarnation = "";
 
@@ -255,6 +261,21 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         }
 
         /**
+         * Limits the reads with which sessions check that the records of their leases are still there. By default they read each record once in 50
+         * heartbeats. With fewer reads, a holder notices later that somebody has deleted or overwritten its record by hand.
+         *
+         * @param checksPerSecond of all sessions together; 0 for none
+         * @throws IllegalArgumentException if it is negative
+         */
+        public Builder maxChecksPerSecond(int checksPerSecond) {
+            if (checksPerSecond < 0) {
+                throw new IllegalArgumentException("checks per second are " + checksPerSecond + "; the minimum is 0");
+            }
+            this.checksPerSecond = checksPerSecond;
+            return this;
+        }
+
+        /**
          * Lets an acquire create a key that this provider does not know, instead of reading it first. A new key then costs one
          * request. This pays if the store tells with a refusal what the key has instead.
          */
@@ -281,6 +302,9 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
          * @return a provider that the caller closes
          */
         public RecordStoreProvider build() {
+            if (traits.withdrawn().containsKey(Capability.INSTANT_TAKEOVER)) {
+                witness = HolderWitness.NONE;
+            }
             boolean isIdentified = witness.identity().isPresent();
             RecordStoreProvider provider = new RecordStoreProvider(this, liveTraits(isIdentified));
             if (!isIdentified && !witness.equals(HolderWitness.NONE)) {

@@ -2,7 +2,9 @@ package io.leasehold.recordstore;
 
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.BitSet;
@@ -33,8 +35,30 @@ record Session(String key, Duration ttl, long beat, BitSet keeps, BitSet look, b
     private static final String LOOK = "look";
     private static final String OVER = "over";
 
-    static boolean isSession(String key) {
-        return key.startsWith(LeaseAdmin.SESSIONS);
+    /** The longest text of {@code keeps}. With that of {@code look}, it fits into a record. */
+    private static final int LONGEST_KEEPS = 4_000;
+
+    private static final int LONGEST_LOOK = 2_000;
+
+    /** A record with a holder is that of an application, from before such keys were refused. */
+    static boolean isSession(LeaseRecord record) {
+        return record.key().startsWith(LeaseAdmin.SESSIONS) && record.holder().isEmpty();
+    }
+
+    static String requireNoSession(String key) {
+        if (LeaseSpec.requireKey(key).startsWith(LeaseAdmin.SESSIONS)) {
+            throw new IllegalArgumentException("'" + key + "' is the key of a session, not of a lease");
+        }
+        return key;
+    }
+
+    /** Whether any set of so many slots, up to that one, can be kept. That is 1,000 at first. */
+    static boolean fits(int count, int highestSlot) {
+        return count * (Integer.toString(highestSlot).length() + 1) <= LONGEST_KEEPS;
+    }
+
+    static boolean fits(BitSet keeps) {
+        return text(keeps).length() <= LONGEST_KEEPS;
     }
 
     /** One that its owner has not written yet. */
@@ -76,7 +100,7 @@ record Session(String key, Duration ttl, long beat, BitSet keeps, BitSet look, b
      */
     LeaseRecord record(Life life) {
         Map<String, String> texts = new HashMap<>();
-        texts.put(KEEPS, keepsText());
+        texts.put(KEEPS, text(keeps));
         texts.put(LOOK, text(look));
         texts.values().removeIf(String::isEmpty);
         if (isOver) {
@@ -90,14 +114,32 @@ record Session(String key, Duration ttl, long beat, BitSet keeps, BitSet look, b
                 .build());
     }
 
-    String keepsText() {
-        return text(keeps);
+    /** The same as {@link LeaseRules#signOfLife} says of its record. */
+    String signOfLife() {
+        return LeaseRules.signOfLife(
+                        new LeaseRecord.Builder(key).generation(beat).build())
+                .orElseThrow();
+    }
+
+    /** Whether its heartbeats extend the lease of that record. */
+    boolean keeps(LeaseRecord lease) {
+        return keeps.get(slotOf(lease));
+    }
+
+    /** The record with the time at which the lease ends, if this session has extended it since. For people. */
+    LeaseRecord shown(LeaseRecord lease) {
+        boolean isExtended =
+                !isOver && !lease.session().isEmpty() && keeps(lease) && expiresAt.isAfter(lease.expiresAt());
+        return isExtended ? lease.toBuilder().expiresAt(expiresAt).build() : lease;
     }
 
     /** The owner has to look at the lease in that slot before it believes in it again. */
     Session warnedOf(int slot) {
         BitSet more = (BitSet) look.clone();
         more.set(slot);
+        if (text(more).length() > LONGEST_LOOK) {
+            more.set(more.nextSetBit(0), more.length()); // too many warnings only cost heartbeats
+        }
         return new Session(key, ttl, beat, keeps, more, false, expiresAt);
     }
 

@@ -6,6 +6,7 @@ import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -37,9 +37,6 @@ import java.util.Optional;
  * </ul>
  */
 public final class LeaseRules {
-
-    /** What the queue may take of the 8 KiB of a record: about 35 waiters. Others wait without a place. */
-    private static final int QUEUE_BYTES = 5_000;
 
     private static final Duration SHORTEST_CLAIM = Duration.ofSeconds(1);
 
@@ -84,7 +81,7 @@ public final class LeaseRules {
      */
     public record Transition<R>(Optional<LeaseRecord> next, R result) {
         static <R> Transition<R> to(LeaseRecord next, R result) {
-            return new Transition<>(Optional.of(withShortQueue(next)), result);
+            return new Transition<>(Optional.of(QueueRules.withShortQueue(next)), result);
         }
 
         static <R> Transition<R> none(R result) {
@@ -146,7 +143,7 @@ public final class LeaseRules {
         if (!moment.live() || isRevoked(record)) {
             return Transition.none(new AcquireResult.Spent(record));
         }
-        if (record.claim().isZero() || request.turn() != AcquireRequest.Turn.CONFIRM) {
+        if (request.turn() != AcquireRequest.Turn.CONFIRM) {
             return Transition.none(new AcquireResult.Granted(guard(record), record.lasts()));
         }
         LeaseRecord confirmed = extended(record, moment);
@@ -158,6 +155,7 @@ public final class LeaseRules {
             return !isReservedForOther(record, request);
         }
         return request.reclaim() == AcquireRequest.Reclaim.OWN_HOLDER
+                && !isRevoked(record) // a new grant would erase the operator's order
                 && record.holder().filter(request.holder()::equals).isPresent();
     }
 
@@ -166,7 +164,7 @@ public final class LeaseRules {
             LeaseRecord record, AcquireRequest request, Moment moment, boolean current) {
         LeaseRecord next = current && request.term() > record.term() ? withTerm(record, request.term()) : record;
         if (request.turn() == AcquireRequest.Turn.JOIN && next.term() == request.term()) {
-            next = withWaiter(next, request);
+            next = QueueRules.withWaiter(next, request, moment.remaining());
         }
         AcquireResult held = new AcquireResult.HeldByOther(next, moment.remaining());
         return next.equals(record) ? Transition.none(held) : Transition.to(next, held);
@@ -175,19 +173,6 @@ public final class LeaseRules {
     /** Who waits under a lower term waits in vain. */
     private static LeaseRecord withTerm(LeaseRecord record, long term) {
         return record.toBuilder().term(term).queue(List.of()).mailbox("").build();
-    }
-
-    private static LeaseRecord withWaiter(LeaseRecord record, AcquireRequest request) {
-        LeaseRecord.Waiter waiter = new LeaseRecord.Waiter(
-                request.leaseId(), request.holder(), request.ttl(), Optional.empty(), "", request.attributes());
-        int bytes = size(waiter)
-                + record.queue().stream().mapToInt(LeaseRules::size).sum();
-        if (bytes > QUEUE_BYTES || record.placeOf(request.leaseId()).isPresent()) {
-            return record;
-        }
-        List<LeaseRecord.Waiter> queue = new ArrayList<>(record.queue());
-        queue.add(waiter);
-        return record.toBuilder().queue(queue).mailbox("").build();
     }
 
     /**
@@ -214,27 +199,6 @@ public final class LeaseRules {
                 : record.toBuilder().queue(queue).build();
     }
 
-    /** If many have joined beside the record at the same time, the last of them lose their places here. They notice it when they look. */
-    private static LeaseRecord withShortQueue(LeaseRecord record) {
-        int bytes = 0;
-        for (int i = 0; i < record.queue().size(); i++) {
-            bytes += size(record.queue().get(i));
-            if (bytes > QUEUE_BYTES) {
-                return record.toBuilder().queue(record.queue().subList(0, i)).build();
-            }
-        }
-        return record;
-    }
-
-    /** About what a waiter takes in the record, with room for its process and mailbox. */
-    private static int size(LeaseRecord.Waiter waiter) {
-        int characters = waiter.holder().text().length();
-        for (Map.Entry<String, String> attribute : waiter.attributes().entrySet()) {
-            characters += attribute.getKey().length() + attribute.getValue().length() + 6;
-        }
-        return 120 + characters;
-    }
-
     private static Transition<AcquireResult> grant(LeaseRecord record, AcquireRequest request, Moment moment) {
         if (record.generation() == Long.MAX_VALUE) {
             throw new InvalidLeaseRecordException(
@@ -258,7 +222,7 @@ public final class LeaseRules {
                 .unrevoked()
                 .withoutProcess()
                 .attributes(request.attributes())
-                .queue(behind(record, request))
+                .queue(QueueRules.behind(record, request, !moment.live()))
                 .claim(Duration.ZERO)
                 .mailbox("")
                 .session("")
@@ -268,15 +232,6 @@ public final class LeaseRules {
 
     private static long nextGeneration(LeaseRecord record, Moment moment) {
         return Math.max(record.generation() + 1, moment.generationFloor());
-    }
-
-    /** Those in front of a waiter that takes an expired lease could have taken it before, and did not: they are gone. */
-    private static List<LeaseRecord.Waiter> behind(LeaseRecord record, AcquireRequest request) {
-        if (request.term() > record.term()) {
-            return List.of();
-        }
-        int next = record.placeOf(request.leaseId()).orElse(-1) + 1;
-        return record.queue().subList(next, record.queue().size());
     }
 
     /**
@@ -470,10 +425,24 @@ public final class LeaseRules {
         if (record.namesLease()) {
             return record.leaseId().map(id -> "lease " + id + " beat " + record.beat());
         }
-        if (record.key().startsWith(LeaseAdmin.SESSIONS)) {
+        if (record.key().startsWith(LeaseAdmin.SESSIONS) && record.holder().isEmpty()) {
             return Optional.of("session beat " + record.generation());
         }
         return record.reservedFor().map(successor -> "after " + record.generation() + " for " + successor);
+    }
+
+    /**
+     * How many grants a waiter must have seen go to others until it gets the next place. That is about how many wait without one.
+     *
+     * @return 0 if the queue has room for newcomers
+     */
+    public static long missedTurnsForPlace(LeaseRecord record) {
+        return QueueRules.missedTurnsForPlace(record);
+    }
+
+    /** Whether the record only keeps the key taken for the rest of a minimum hold. Its holder has released it. */
+    public static boolean isMinimumHold(LeaseRecord record) {
+        return record.namesLease() && record.beat() == 0 && record.attributes().containsKey(LeaseSpec.MINIMUM_HOLD);
     }
 
     /**

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -129,6 +130,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
      * @param reclaim whether the same holder may take its own live lease
      * @param attributes small texts to publish with the lease, at most {@value #MAX_ATTRIBUTE_BYTES} UTF-8 bytes in all
      * @param turn whether the attempt waits in the record's queue
+     * @param patience how long its caller waits
      */
     record AcquireRequest(
             String key,
@@ -139,13 +141,28 @@ public interface WriteLeaseProvider extends LeaseProvider {
             long term,
             Reclaim reclaim,
             Map<String, String> attributes,
-            Turn turn) {
+            Turn turn,
+            Patience patience) {
+
+        /**
+         * How long a caller waits. {@link LeaseRules} decides by it who gets a place in the queue.
+         *
+         * @param left of the caller's timeout
+         * @param turns how many turns the caller can expect to see in that time. It gets a place only if fewer waiters are in front of it
+         * @param missedTurns how many grants the caller has seen go to others
+         * @param waitsOutHolder whether it only stays because the holder seems to be dead, see {@link LeaseSpec#waitOutDeadHolder}
+         */
+        public record Patience(Duration left, long turns, long missedTurns, boolean waitsOutHolder) {
+            /** Of a caller without a timeout that has waited for long. It takes any place that there is. */
+            public static final Patience ENDLESS =
+                    new Patience(ProviderTraits.LARGEST_TTL.multipliedBy(2), Long.MAX_VALUE, Long.MAX_VALUE, false);
+        }
 
         /** How an attempt waits. A provider without {@link io.leasehold.Capability#FAIR_QUEUE} takes all of these as {@link #NONE}. */
         public enum Turn {
             /** It does not wait: it is granted the key now, or refused. */
             NONE,
-            /** The first request of an attempt that waits: if it is refused, it gets a place in the queue. */
+            /** The first request of an attempt that waits: if it is refused, it may get a place in the queue. */
             JOIN,
             /** A later request of the same attempt. It never gets a new place, because the attempt may have been given up. */
             AWAIT,
@@ -201,6 +218,24 @@ public interface WriteLeaseProvider extends LeaseProvider {
         }
 
         /**
+         * An attempt with endless patience.
+         *
+         * @throws IllegalArgumentException naming the value and the limit
+         */
+        public AcquireRequest(
+                String key,
+                LeaseId leaseId,
+                long seenGeneration,
+                HolderId holder,
+                Duration ttl,
+                long term,
+                Reclaim reclaim,
+                Map<String, String> attributes,
+                Turn turn) {
+            this(key, leaseId, seenGeneration, holder, ttl, term, reclaim, attributes, turn, Patience.ENDLESS);
+        }
+
+        /**
          * An attempt that does not wait.
          *
          * @throws IllegalArgumentException naming the value and the limit
@@ -219,12 +254,14 @@ public interface WriteLeaseProvider extends LeaseProvider {
 
         /** The same attempt with another ttl. */
         public AcquireRequest withTtl(Duration other) {
-            return new AcquireRequest(key, leaseId, seenGeneration, holder, other, term, reclaim, attributes, turn);
+            return new AcquireRequest(
+                    key, leaseId, seenGeneration, holder, other, term, reclaim, attributes, turn, patience);
         }
 
         /** The same attempt, waiting in another way. */
         public AcquireRequest withTurn(Turn other) {
-            return new AcquireRequest(key, leaseId, seenGeneration, holder, ttl, term, reclaim, attributes, other);
+            return new AcquireRequest(
+                    key, leaseId, seenGeneration, holder, ttl, term, reclaim, attributes, other, patience);
         }
 
         private static void requireSmall(Map<String, String> attributes) {
@@ -372,6 +409,17 @@ public interface WriteLeaseProvider extends LeaseProvider {
          * @throws LeaseException if there is no answer; then nobody knows whether the leases were extended
          */
         Collection<LeaseId> send(Duration timeout) throws InterruptedException;
+
+        /**
+         * Reads the records of some of its leases, to notice a change by somebody who did not follow the protocol. The client calls this after each
+         * confirmed {@link #send}, one call at a time. The next heartbeat does not wait for it. The default reads nothing.
+         *
+         * @param timeout how long each read may take
+         * @return as {@link #send}; what is found later comes with the next call of either method
+         */
+        default Collection<LeaseId> check(Duration timeout) throws InterruptedException {
+            return List.of();
+        }
 
         /**
          * No longer extends a lease. Called for each lease that ends, and before a lease sends heartbeats of its own again. Does not block.

@@ -186,6 +186,11 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
         }
 
         @Override
+        public Collection<LeaseId> check(Duration timeout) throws InterruptedException {
+            return behind.check(timeout);
+        }
+
+        @Override
         public void leave(LeaseId lease) {
             behind.leave(lease);
         }

@@ -67,6 +67,7 @@ class ClockTest {
         Lease lease = bench.acquire("a");
         bench.clock.stepWall(Duration.ofHours(hours));
         assertThat(lease.isHeld()).isFalse();
+        lease.close();
         assertThat(bench.acquire("a").isHeld())
                 .as("the next lease is not affected")
                 .isTrue();

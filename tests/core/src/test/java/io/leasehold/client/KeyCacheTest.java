@@ -7,7 +7,6 @@ import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
-import io.leasehold.client.Acquirer.KeyCache;
 import io.leasehold.testing.FlakyProvider.Verb;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;

@@ -216,7 +216,7 @@ class LeaseTest {
     }
 
     @Test
-    void aRevokedLeaseIsLostAtItsNextBeatAndFreesTheKey() {
+    void aRevokedLeaseIsLostAtItsNextBeatAndFreesTheKeyWhenItIsClosed() {
         Lease lease = bench.acquire("a");
         bench.provider.put(LeaseRules.revoke(
                         bench.provider.record("a"),
@@ -228,6 +228,10 @@ class LeaseTest {
         assertThat(bench.events(LeaseEvent.Lost.class))
                 .extracting(LeaseEvent.Lost::reason)
                 .containsExactly(LossReason.REVOKED);
+        assertThat(bench.provider.record("a").namesLease())
+                .as("while its work may still run")
+                .isTrue();
+        lease.close();
         assertThat(bench.provider.record("a").namesLease()).isFalse();
     }
 

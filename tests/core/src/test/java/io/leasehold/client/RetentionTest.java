@@ -89,7 +89,8 @@ class RetentionTest {
             use(open(builder()), "key");
         }
         clock.advance(DAY.multipliedBy(10));
-        assertThat(generation(LeaseAdmin.CLEANUP)).isBetween(9L, 11L);
+        long cleanups = generation(LeaseAdmin.CLEANUP) / 2; // one grant for the only page, and one to note the end
+        assertThat(cleanups).isBetween(9L, 11L);
     }
 
     @Test

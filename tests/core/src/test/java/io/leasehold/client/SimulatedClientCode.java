@@ -1,16 +1,15 @@
 package io.leasehold.client;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
-import java.util.random.RandomGenerator;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
-
 import io.leasehold.simulation.ClientCode;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 
 /** Gives the simulation what is private to this package. It is loaded once for each build that takes part. */
 public final class SimulatedClientCode implements ClientCode {

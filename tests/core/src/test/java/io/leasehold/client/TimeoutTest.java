@@ -13,7 +13,6 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
-import io.leasehold.client.Acquirer.PendingAcquire;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;

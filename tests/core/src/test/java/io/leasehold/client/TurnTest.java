@@ -67,19 +67,27 @@ class TurnTest {
         assertThat(record().queue()).hasSize(2);
     }
 
-    /** The first period would be over after 2 s, and the claim after 2.5 s, of which the holder uses 2 s. */
     @Test
-    void r6_1_aTurnGetsItsFirstHeartbeatWhileItsClaimLasts() throws Exception {
+    void r9_1_aTurnThatComesAtOnceHasItsWholeWindowWithoutAWrite() throws Exception {
         Lease held = bench.acquire("a");
         CompletableFuture<Lease> first = waitOf(other);
         held.release();
         Lease lease = first.get();
-        assertThat(record().claim()).isEqualTo(CLAIM);
-        assertThat(lease.remaining()).isLessThan(CLAIM);
-        bench.advance(CLAIM.dividedBy(2));
-        assertThat(record().claim()).isZero();
+        assertThat(record().beat()).isZero();
+        assertThat(record().claim()).isEqualTo(Bench.TTL);
+        assertThat(lease.remaining()).isEqualTo(Bench.WINDOW);
         bench.advance(Bench.TTL.multipliedBy(5));
         assertThat(lease.isHeld()).isTrue();
+    }
+
+    @Test
+    void r9_1_aClaimIsConfirmedBeforeTheApplicationGetsIt() throws Exception {
+        Lease held = bench.acquire("a");
+        bench.advance(Duration.ofSeconds(1));
+        CompletableFuture<Lease> first = waitOf(other);
+        held.release();
+        assertThat(record().claim()).isZero();
+        assertThat(first.get().remaining()).isEqualTo(Bench.WINDOW);
     }
 
     @Test
@@ -165,6 +173,7 @@ class TurnTest {
     @Test
     void r9_2_deadWaitersCostOneClaim() throws Exception {
         Lease held = bench.acquire("a");
+        bench.advance(Duration.ofSeconds(1));
         List<Waiter> dead = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             dead.add(new Waiter(

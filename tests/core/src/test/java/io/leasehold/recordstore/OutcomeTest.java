@@ -106,7 +106,7 @@ class OutcomeTest {
         bench.store.beforeNextWrite(() -> bench.clock.advance(TIMEOUT));
         assertThatThrownBy(() -> bench.acquire(bench.a, request("a", 0)))
                 .isInstanceOf(LeaseOutcomeUnknownException.class)
-                .hasMessageContaining("within 1 s");
+                .hasMessageContaining("timed out after 1 s");
     }
 
     @Test
@@ -156,7 +156,7 @@ class OutcomeTest {
         overtakeForEver();
         assertThatThrownBy(() -> bench.beat(bench.a, guard))
                 .isInstanceOf(LeaseUnavailableException.class)
-                .hasMessageContaining("16 other writers");
+                .hasMessageContaining("80 other writers");
     }
 
     @Test

@@ -1,12 +1,12 @@
 package io.leasehold.simulation;
 
-import java.util.concurrent.CompletableFuture;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseSpec;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Asks for the key, works, releases it and pauses, again and again. A short-lived application starts a new process for each round. */
 final class Application {
@@ -32,7 +32,8 @@ final class Application {
         this.number = number;
         this.timeout = chance.among(scenario.timeouts);
         this.roundTrip = chance.of(0.2) ? scenario.slowestRoundTrip : scenario.roundTrip;
-        this.rate = 1 + scenario.clockDrift * (number % 2 == 0 ? -1 : 1); // at the limits, or a short margin goes unseen
+        this.rate =
+                1 + scenario.clockDrift * (number % 2 == 0 ? -1 : 1); // at the limits, or a short margin goes unseen
         this.clockOffset = scenario.clockOffset * chance.among(-1, 0, 1);
         this.isShortLived = chance.of(scenario.shortLivedShare);
         this.spec = chooseSpec();
@@ -135,7 +136,8 @@ final class Application {
         world.safety.began(asking, lease, spec);
         world.progress.granted(this, lease);
         Runnable write = world.resource.read(lease.fence());
-        double work = world.isStormy ? scenario.ttl * chance.between(0, chance.among(0.1, 2.5)) : chance.about(scenario.work);
+        double work =
+                world.isStormy ? scenario.ttl * chance.between(0, chance.among(0.1, 2.5)) : chance.about(scenario.work);
         asking.machine.task(work, () -> {
             write.run(); // whether the lease is still held or not
             finish(asking, lease);
@@ -163,7 +165,7 @@ final class Application {
         if (last.isGone()) {
             return;
         }
-        if (isShortLived) {
+        if (isShortLived && !world.applications.isEmpty()) {
             last.machine.task(0, last::exit);
             start(chance.about(scenario.pause + 0.02));
         } else {

@@ -1,21 +1,20 @@
 package io.leasehold.simulation;
 
-import java.io.IOException;
-
-import java.util.ArrayList;
-import java.io.ByteArrayOutputStream;
-import java.util.stream.Collectors;
-import java.nio.file.Files;
-import java.io.InputStream;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.nio.charset.StandardCharsets;
-import javax.tools.ToolProvider;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.client.SimulatedClientCode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import javax.tools.ToolProvider;
 
 /**
  * Compiles and loads other versions of the client and the protocol. The public API and the stores stay today's, so several versions can meet in one
@@ -29,8 +28,8 @@ final class Builds {
     private static final String SOURCES = "api/src/main/java/io/leasehold/";
 
     /** The classes that each build has for itself. */
-    private static final Pattern OWN =
-            Pattern.compile("io\\.leasehold\\.(client\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
+    private static final Pattern OWN = Pattern.compile(
+            "io\\.leasehold\\.(client\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
 
     private Builds() {}
 
@@ -56,7 +55,8 @@ final class Builds {
     /** The code of a commit, which the clone must have. */
     static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
         List<Path> files = new ArrayList<>();
-        for (String path : git("ls-tree", "-r", "--name-only", commit, SOURCES).lines().toList()) {
+        for (String path :
+                git("ls-tree", "-r", "--name-only", commit, SOURCES).lines().toList()) {
             String file = path.substring(SOURCES.length());
             String name = "io.leasehold." + file.replace(".java", "").replace('/', '.');
             if (OWN.matcher(name).matches() && !file.endsWith("package-info.java")) {
@@ -119,8 +119,9 @@ final class Builds {
             }
             String file = name.replace('.', '/') + ".class";
             Path compiled = directory.resolve(file);
-            try (InputStream in =
-                    Files.exists(compiled) ? Files.newInputStream(compiled) : getParent().getResourceAsStream(file)) {
+            try (InputStream in = Files.exists(compiled)
+                    ? Files.newInputStream(compiled)
+                    : getParent().getResourceAsStream(file)) {
                 byte[] bytes = in.readAllBytes();
                 return defineClass(name, bytes, 0, bytes.length);
             } catch (IOException e) {

@@ -1,12 +1,12 @@
 package io.leasehold.simulation;
 
-import java.util.function.Consumer;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
-import java.util.random.RandomGenerator;
 import io.leasehold.recordstore.RecordStore;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 
 /** The production code that a process runs: today's, a mutant of it, or that of a release. {@link Builds} loads the last two. */
 public interface ClientCode {

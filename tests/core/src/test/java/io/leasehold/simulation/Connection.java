@@ -1,26 +1,27 @@
 package io.leasehold.simulation;
 
-import java.io.IOException;
-
-import java.util.ArrayList;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.time.Duration;
 import io.leasehold.LeaseRecord;
-import java.util.List;
-import java.util.Optional;
+import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.spi.ServerLife;
-import java.util.function.Supplier;
-import io.leasehold.Watch;
-
 import io.leasehold.simulation.Network.Leg;
 import io.leasehold.simulation.Network.Message;
 import io.leasehold.simulation.Scenario.Notifies;
 import io.leasehold.simulation.Server.Row;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The store as one machine reaches it. Each call blocks in virtual time until its answer or its timeout. */
 final class Connection implements RecordStore {
+
+    /** A driver gives up after so many seconds, whatever the timeout. */
+    private static final double LONGEST_CALL = 10;
 
     private final World world;
     private final Server server;
@@ -112,8 +113,9 @@ final class Connection implements RecordStore {
                     wake.run();
                 }
             });
-            VirtualTime.Event timer =
-                    world.time.after(VirtualTime.seconds(timeout) / machine.rate, () -> end.accept(Optional.empty()));
+            VirtualTime.Event timer = world.time.after(
+                    Math.min(LONGEST_CALL, VirtualTime.seconds(timeout)) / machine.rate,
+                    () -> end.accept(Optional.empty()));
             world.network.send(new Message(machine, Leg.REQUEST, what), () -> {
                 if (server.isUp()) {
                     server.requests++;

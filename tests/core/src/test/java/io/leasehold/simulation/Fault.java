@@ -1,8 +1,8 @@
 package io.leasehold.simulation;
 
-import java.util.EnumSet;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseAdmin;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

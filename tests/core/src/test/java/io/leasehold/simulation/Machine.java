@@ -1,9 +1,9 @@
 package io.leasehold.simulation;
 
-import java.time.Duration;
-import java.util.HashSet;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;

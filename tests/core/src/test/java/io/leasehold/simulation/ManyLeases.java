@@ -1,10 +1,10 @@
 package io.leasehold.simulation;
 
-import java.util.ArrayList;
-import java.util.Collections;
 import io.leasehold.Lease;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseSpec;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 

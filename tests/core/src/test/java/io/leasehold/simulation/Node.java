@@ -55,11 +55,13 @@ final class Node {
     void exit() {
         if (!isGone) {
             isGone = true;
-            code.close(client, lastStep -> machine.task(0, () -> {
-                lastStep.run();
-                world.nodes.remove(this);
-                machine.switchOff();
-            }));
+            code.close(
+                    client,
+                    lastStep -> machine.task(0, () -> {
+                        lastStep.run();
+                        world.nodes.remove(this);
+                        machine.switchOff();
+                    }));
         }
     }
 }

@@ -1,13 +1,13 @@
 package io.leasehold.simulation;
 
-import java.time.Duration;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseAdmin;
-import io.leasehold.LeaseException;
-import java.util.List;
-import java.util.Optional;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
+import io.leasehold.LeaseException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /** Lists keys, forgets them as early as it may, revokes leases and raises terms, with a production client of its own. */
 final class Operator {

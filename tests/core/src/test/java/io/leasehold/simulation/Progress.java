@@ -1,8 +1,5 @@
 package io.leasehold.simulation;
 
-import java.util.concurrent.CancellationException;
-import java.util.HashMap;
-import java.util.HashSet;
 import io.leasehold.Lease;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseFencedException;
@@ -12,11 +9,14 @@ import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.Predicate;
 
 /** Checks the bounds of "Progress" in docs/SPEC.md while the applications keep asking for the key. */
 final class Progress {
@@ -89,8 +89,9 @@ final class Progress {
     void refused(Application application, Throwable error) {
         checkIdle();
         Wait wait = waits.remove(application);
-        if (inUse == null && now() > usedUntil && !isDisturbed(application.node)) {
-            wantedSince = Math.min(wantedSince, Math.max(wait.since, usedUntil));
+        if (inUse == null && wait.since > usedUntil && !isTroubled(application.node, wait.since)) {
+            wantedSince = Math.min(wantedSince, wait.since);
+            checkIdle(wantedSince);
         }
         double stay = application.spec.waitsOutDeadHolder() ? 2.3 * scenario.expiry() : 0;
         if (now() - wait.since > 1.15 * (application.timeout + stay + 2.05) && !isDisturbed(application.node)) {
@@ -153,6 +154,9 @@ final class Progress {
     void happened(Node node, LeaseEvent event) {
         if (event instanceof LeaseEvent.AttemptSent sent && sent.key().equals(World.KEY)) {
             askers.put(sent.leaseId(), node);
+        } else if (event instanceof LeaseEvent.ReleaseAnswered answer
+                && !answer.outcome().equals("released")) {
+            lost.add(answer.leaseId()); // a failover may bring its place back
         } else if (event instanceof LeaseEvent.Lost loss) {
             lost.add(loss.fence().leaseId());
             if (!isDisturbed(node) && !world.deletedByHand.contains(loss.fence().key())) {
@@ -193,12 +197,20 @@ final class Progress {
     }
 
     void checkIdle() {
+        checkIdle(oldestWait(any -> true));
+    }
+
+    private static boolean isTroubled(Node node, double since) {
+        return node.machine.troubledUntil() >= since;
+    }
+
+    private void checkIdle(double since) {
         look(world.server.record(World.KEY));
         if (inUse != null) {
             return;
         }
         double from = Math.max(usedUntil, disturbedUntil);
-        double wanted = Math.max(from, Math.min(wantedSince, oldestWait(any -> true)));
+        double wanted = Math.max(from, since);
         if (faultAt() < usedUntil) {
             require(Check.IDLE, now() - wanted, calmBound());
             return;

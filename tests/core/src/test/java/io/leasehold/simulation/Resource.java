@@ -1,10 +1,10 @@
 package io.leasehold.simulation;
 
 import io.leasehold.Fence;
-import io.leasehold.fencing.FencingGate;
-import java.util.function.LongSupplier;
-import java.util.OptionalLong;
 import io.leasehold.StaleTokenException;
+import io.leasehold.fencing.FencingGate;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 
 /** A counter behind the production gate. Holders read it when they begin and write it when they end, so a late write would lose others. */
 final class Resource {

@@ -1,13 +1,13 @@
 package io.leasehold.simulation;
 
-import java.util.HashMap;
-import java.util.HashSet;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,8 @@ final class Safety {
 
         void notePromise() {
             if (lease.isHeld()) {
-                double left = VirtualTime.seconds(lease.remaining().plus(spec.lockDelay().multipliedBy(4).dividedBy(5)));
+                double left = VirtualTime.seconds(
+                        lease.remaining().plus(spec.lockDelay().multipliedBy(4).dividedBy(5)));
                 promisedUntil = world.time.now() + left / node.machine.rate;
             }
         }
@@ -54,7 +55,8 @@ final class Safety {
         void requireOver(String why) {
             node.machine.whenAwake(() -> {
                 if (lease.isHeld()) {
-                    world.fail(Check.TWO_HOLDERS, "%s of %s is held, although %s", lease.fence(), node.machine.name, why);
+                    world.fail(
+                            Check.TWO_HOLDERS, "%s of %s is held, although %s", lease.fence(), node.machine.name, why);
                 }
             });
         }
@@ -98,7 +100,9 @@ final class Safety {
         if (after.term() < before.term()) {
             world.fail(Check.TOKENS, "the term of %s fell to %d", after.key(), after.term());
         }
-        if (!after.namesLease() && after.reservedFor().isEmpty() && !after.queue().isEmpty()) {
+        if (!after.namesLease()
+                && after.reservedFor().isEmpty()
+                && !after.queue().isEmpty()) {
             world.fail(Check.RECORD, "%s is free, and somebody waits", after.key());
         }
         after.revoked().ifPresent(this::checkRevocation);
@@ -130,7 +134,8 @@ final class Safety {
         }
         world.count("takeovers");
         hold.requireOver("it was taken over");
-        boolean isDeposed = world.term() > before.grantedTerm() && hold.spec.lockDelay().isZero(); // rule 4.3
+        boolean isDeposed =
+                world.term() > before.grantedTerm() && hold.spec.lockDelay().isZero(); // rule 4.3
         if (world.time.now() < hold.promisedUntil && !isDeposed) {
             world.fail(Check.FREED_EARLY, "%s was promised until %.3f", hold.lease.fence(), hold.promisedUntil);
         }
@@ -149,7 +154,11 @@ final class Safety {
         if (givenUp.contains(id)) {
             world.fail(Check.RECORD, "%s was granted to %s, whose release was answered", key, id);
         }
-        if (before.namesLease() && before.reservedFor().isPresent() && !before.reservedFor().equals(after.holder())) {
+        boolean isNewOrder = after.revoked().isPresent() && !after.revoked().equals(before.revoked());
+        if (!isNewOrder
+                && before.namesLease()
+                && before.reservedFor().isPresent()
+                && !before.reservedFor().equals(after.holder())) {
             world.fail(Check.REVOCATION, "%s got %s, and not the operator's successor", after.holder(), key);
         }
     }
@@ -157,7 +166,9 @@ final class Safety {
     /** The server has lost writes of the key. A lease whose grant has survived keeps its promises. */
     void wentBack(String key) {
         LeaseRecord now = world.server.record(key);
-        granted.getOrDefault(key, Set.of()).stream().filter(id -> !names(now, id)).forEach(waived::add);
+        granted.getOrDefault(key, Set.of()).stream()
+                .filter(id -> !names(now, id))
+                .forEach(waived::add);
         givenUp.clear();
         revocations.clear();
     }

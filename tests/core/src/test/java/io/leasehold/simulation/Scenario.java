@@ -1,19 +1,18 @@
 package io.leasehold.simulation;
 
-import java.util.ArrayList;
 import io.leasehold.Capability;
-import java.util.Collections;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import java.util.EnumSet;
-import java.util.List;
 import io.leasehold.ProviderTraits;
-import java.util.Set;
-import java.util.stream.Stream;
-
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What a seed chooses: the store, the applications and the faults. Times are seconds. The defaults are a calm world for directed tests. */
 final class Scenario {

@@ -1,22 +1,22 @@
 package io.leasehold.simulation;
 
+import io.leasehold.LeaseRecord;
+import io.leasehold.Watch;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.spi.LeaseRules;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.function.Consumer;
 import java.util.Deque;
 import java.util.HashMap;
-import io.leasehold.LeaseRecord;
-import io.leasehold.spi.LeaseRules;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.leasehold.recordstore.json.RecordCodec;
 import java.util.Set;
 import java.util.TreeMap;
-import io.leasehold.recordstore.RecordStore.Version;
-import io.leasehold.Watch;
+import java.util.function.Consumer;
 
 /** The store's server. It keeps what the production codec has encoded, and can restart, or fail over to a replica that lacks the last writes. */
 final class Server {
@@ -101,7 +101,8 @@ final class Server {
             return Optional.empty();
         }
         LeaseRecord record = RecordCodec.decode(key, RecordCodec.encode(sent));
-        Map<String, LeaseRecord> beside = new LinkedHashMap<>(row(key).map(Row::beside).orElse(Map.of()));
+        Map<String, LeaseRecord> beside =
+                new LinkedHashMap<>(row(key).map(Row::beside).orElse(Map.of()));
         beside.keySet().removeAll(List.of(expected.note().split(" ", -1)));
         long written = row(key).filter(row -> row.epoch().equals(epoch()) && LeaseRules.keepsAge(before, record))
                 .map(Row::writtenMicros)
@@ -170,9 +171,12 @@ final class Server {
         recent.clear();
         epoch++;
         downUntil = world.time.now() + down;
-        world.time.after(down, () -> new TreeMap<>(watchers)
-                .values()
-                .forEach(all -> all.forEach(watcher -> watcher.notification().accept(Optional.empty()))));
+        world.time.after(
+                down,
+                () -> new TreeMap<>(watchers)
+                        .values()
+                        .forEach(all ->
+                                all.forEach(watcher -> watcher.notification().accept(Optional.empty()))));
         return keys;
     }
 

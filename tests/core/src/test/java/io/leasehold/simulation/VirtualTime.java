@@ -1,13 +1,13 @@
 package io.leasehold.simulation;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.function.Consumer;
 import java.util.Deque;
-import java.time.Duration;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /**
  * Runs the events of one world in the order of their times, which are seconds. A task may block: it has a thread of its own. Only one thread runs at
@@ -96,6 +96,10 @@ final class VirtualTime {
 
     double now() {
         return now / NANOS;
+    }
+
+    boolean isOver() {
+        return isOver;
     }
 
     long nanos() {

@@ -1,23 +1,23 @@
 package io.leasehold.simulation;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import java.time.Duration;
-import java.util.EnumMap;
-import java.util.HashSet;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseRecord;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.io.PrintWriter;
 import java.util.Set;
-import java.io.StringWriter;
-import java.util.function.Supplier;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * One seeded world in virtual time. Applications use the production client and compete for one key, while an operator works and faults strike.
@@ -113,7 +113,7 @@ final class World {
         }
     }
 
-    /** Lets time pass, but only until each client could have had six turns. */
+    /** Lets time pass, but only until each client could have had six turns, and so many more. */
     void run(double seconds, int moreGrants) {
         double start = time.now();
         long enough = counted("grants") + 6L * scenario.clients + 60 + moreGrants;
@@ -128,7 +128,7 @@ final class World {
 
     private void end(ManyLeases manyLeases) {
         for (Application application : applications) {
-            if (chance.of(0.1)) {
+            if (chance.of(0.1) || !application.node.machine.isAwake()) {
                 application.node.crash();
             } else {
                 application.node.machine.task(0, () -> application.node.exit());
@@ -148,10 +148,13 @@ final class World {
     /** A store that deletes nothing keeps the sessions of each process. A fault may make a process open another one. */
     private void checkSessions() {
         long faults = counts.entrySet().stream()
-                .filter(count -> count.getKey().startsWith("faults") || count.getKey().contains("without an answer"))
+                .filter(count ->
+                        count.getKey().startsWith("faults") || count.getKey().contains("without an answer"))
                 .mapToLong(Map.Entry::getValue)
                 .sum();
-        long allowed = (scenario.variesSpecs ? 2 : 1) * counted("processes") + faults * scenario.clients + scenario.otherLeases / 500;
+        long allowed = (scenario.variesSpecs ? 2 : 1) * counted("processes")
+                + faults * scenario.clients
+                + scenario.otherLeases / 500;
         int sessions = server.keys(LeaseAdmin.SESSIONS).size();
         if (sessions > allowed) {
             fail(Check.LEFTOVERS, "%d sessions; allowed are %d", sessions, allowed);
@@ -160,13 +163,18 @@ final class World {
 
     private void checkLeftovers() {
         List<String> records = server.keys("").stream()
-                .filter(key -> !key.equals(LeaseAdmin.CLEANUP) && server.record(key).term() == 1)
+                .filter(key ->
+                        !key.equals(LeaseAdmin.CLEANUP) && server.record(key).term() == 1)
                 .toList();
         if (scenario.forgetsKeys && !records.isEmpty()) {
             fail(Check.LEFTOVERS, "%d records, such as %s", records.size(), server.record(records.get(0)));
         }
         if (!nodes.isEmpty() || server.watches() > 0) {
-            fail(Check.LEFTOVERS, "%d clients have not closed, and %d keys are watched", nodes.size(), server.watches());
+            fail(
+                    Check.LEFTOVERS,
+                    "%d clients have not closed, and %d keys are watched",
+                    nodes.size(),
+                    server.watches());
         }
     }
 
@@ -211,7 +219,9 @@ final class World {
             trace(() -> after.map(World::text).orElse("deleted"));
         } else if (before.key().startsWith(LeaseAdmin.SESSIONS)) {
             count("writes of sessions");
-            trace(() -> "session " + after.map(record -> record.generation() + " " + new TreeMap<>(record.attributes())).orElse("deleted"));
+            trace(() -> "session "
+                    + after.map(record -> record.generation() + " " + new TreeMap<>(record.attributes()))
+                            .orElse("deleted"));
         }
         safety.written(before, after);
     }
@@ -260,7 +270,8 @@ final class World {
 
     @SuppressWarnings("AnnotateFormatMethod") // why: the annotation is not on the class path of the tests
     void fail(Check check, String format, Object... values) {
-        if (!failures.containsKey(check) && (!isMixed() || Check.SAFETY.contains(check))) {
+        boolean isUnwinding = time.isOver() && check != Check.THROWN;
+        if (!isUnwinding && !failures.containsKey(check) && (!isMixed() || Check.SAFETY.contains(check))) {
             String what = String.format(format, values);
             failures.put(check, "at %.3f s: %s".formatted(time.now(), what));
             trace(() -> check + ": " + what);

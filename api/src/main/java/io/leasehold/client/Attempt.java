@@ -1,0 +1,55 @@
+package io.leasehold.client;
+
+import io.leasehold.LeaseRecord;
+import io.leasehold.client.ValidityClock.Start;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
+import java.util.OptionalInt;
+
+/** One lease id under way. One thread at a time uses it. */
+final class Attempt {
+
+    final PendingAcquire caller;
+    final AcquireRequest request;
+
+    /** Before the first request was sent that may have brought about the answer. The window counts from here. */
+    final Start start;
+
+    /** As {@link #start}, of the request that took the place in the queue of the record. */
+    final Start joined;
+
+    int sends;
+    boolean mayHaveHappened;
+    boolean isGivenUp;
+
+    Attempt(PendingAcquire caller, AcquireRequest request, Start start) {
+        this(caller, request, start, start);
+    }
+
+    private Attempt(PendingAcquire caller, AcquireRequest request, Start start, Start joined) {
+        this.caller = caller;
+        this.request = request;
+        this.start = start;
+        this.joined = joined;
+    }
+
+    /** Asks whether its turn has come. That counts from before it joined: the record was written later, and the grant later still. */
+    Attempt awaiting() {
+        return new Attempt(caller, request.withTurn(Turn.AWAIT), joined, joined);
+    }
+
+    /** Asks whether its turn has come, and confirms it with a write that counts from now. */
+    Attempt confirming(Start now) {
+        return new Attempt(caller, request.withTurn(Turn.CONFIRM), now, joined);
+    }
+
+    /** How many are in front of it in the queue of the record; empty if it is not there. */
+    OptionalInt placeIn(LeaseRecord record) {
+        return record.placeOf(request.leaseId());
+    }
+
+    /** The attempt had not seen the current generation, so its higher term was not published; the next has, and is (rule 4.3). */
+    boolean termIsUnpublished(LeaseRecord record) {
+        return record.term() < request.term() && record.generation() != request.seenGeneration();
+    }
+}

@@ -1,0 +1,110 @@
+package io.leasehold.client;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseScheduler;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.Watch;
+import io.leasehold.client.ClientThreads.CallbackQueue;
+import io.leasehold.client.ValidityClock.Timing;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Follows one key for readers: looks when a hint comes and now and then, and reports what is different. */
+final class KeyWatch implements Watch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+    private static final Duration LONGEST_LOOK = Duration.ofSeconds(2);
+    private static final Duration SHORTEST_LOOK = Duration.ofMillis(50);
+
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final Consumer<KeyWatch> onClose;
+    private final String key;
+    private final Consumer<LeaseRecord> listener;
+    private final CallbackQueue callbacks;
+    private final Watch hints;
+
+    /** How often somebody asked for a look since the last one began. There is one look at a time. */
+    private final AtomicInteger wanted = new AtomicInteger();
+
+    private @Nullable LeaseRecord last; // used by looks only
+    private LeaseScheduler.Timer timer = () -> {}; // guarded by this
+    private volatile boolean isClosed;
+
+    KeyWatch(
+            ProviderConnection provider,
+            ClientThreads threads,
+            String key,
+            Consumer<LeaseRecord> listener,
+            Consumer<KeyWatch> onClose) {
+        this.provider = provider;
+        this.threads = threads;
+        this.onClose = onClose;
+        this.callbacks = threads.new CallbackQueue();
+        this.key = key;
+        this.listener = listener;
+        this.hints = provider.watch(key, this::look);
+    }
+
+    void look() {
+        if (wanted.getAndIncrement() == 0) {
+            threads.request(this::read);
+        }
+    }
+
+    private void read() {
+        int asked = wanted.get();
+        Duration next = LONGEST_LOOK;
+        try {
+            LeaseRecord record = provider.inspect(key, Engine.READ_TIMEOUT).orElseGet(() -> LeaseRecord.neverUsed(key));
+            report(record);
+            if (!record.ttl().isZero()) {
+                next = Timing.min(LONGEST_LOOK, record.ttl().dividedBy(2));
+            }
+        } catch (LeaseUnavailableException e) {
+            LOG.debug("'{}' cannot be read now; looking again: {}", key, e.toString());
+        } catch (LeaseException e) {
+            LOG.warn("'{}' is watched but cannot be read", key, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        synchronized (this) {
+            timer.cancel();
+            if (isClosed) {
+                return;
+            }
+            timer = threads.scheduler.schedule(this::look, Timing.max(SHORTEST_LOOK, next));
+        }
+        if (wanted.addAndGet(-asked) > 0) {
+            threads.request(this::read);
+        }
+    }
+
+    private void report(LeaseRecord record) {
+        if (!record.equals(last)) {
+            last = record;
+            callbacks.add(() -> {
+                if (!isClosed) { // the listener may have been busy with an older state until now
+                    listener.accept(record);
+                }
+            });
+            callbacks.deliver();
+        }
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            isClosed = true;
+            timer.cancel();
+        }
+        hints.close();
+        onClose.accept(this);
+    }
+}

@@ -1,0 +1,181 @@
+package io.leasehold.client;
+
+import io.leasehold.Durations;
+import io.leasehold.HolderId;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.client.ValidityClock.Timing;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
+import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
+import java.lang.StackWalker.StackFrame;
+import java.time.Duration;
+import java.util.OptionalInt;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** One call of the application that wants a key, until it is granted, refused or given up. */
+final class PendingAcquire {
+
+    /** What a request may take although the caller's timeout ends earlier: a shorter one would often be given up for nothing (rule 9.5). */
+    static final Duration LAST_REQUEST = Duration.ofSeconds(2);
+
+    final LeaseSpec spec;
+    final Timing timing;
+    final HolderId holder;
+    final Duration timeout;
+    final @Nullable StackFrame callSite;
+    final long calledAt;
+    private final ValidityClock clock;
+
+    /** Fails with what the blocking call throws. It is cancelled if the caller went away. */
+    final CompletableFuture<HeldLease> result = new CompletableFuture<>();
+
+    /** What the caller has seen of the key while it waits. */
+    final Pace pace;
+
+    /** The holder that seems to be dead, if the caller only stays for that; else null. */
+    private final @Nullable SilentHolder silentHolder;
+
+    /** Who had the key when the back end answered last. */
+    private volatile @Nullable HeldByOther heldBy;
+
+    /** Why the last try got no answer; null if it got one. */
+    private volatile @Nullable RuntimeException failure;
+
+    /**
+     * The attempt that has a place in the queue of the record. Whoever sends a request about it takes it from here. So nobody else can give it up
+     * while the request may bring the turn.
+     */
+    final AtomicReference<@Nullable Attempt> place = new AtomicReference<>();
+
+    /** What the thread of a caller that blocks is to do; null if the caller does not block. */
+    private @Nullable BlockingQueue<Runnable> tries;
+
+    /** Refuses what does not fit together before any traffic (rules 13.2, 13.3). */
+    PendingAcquire(Engine engine, LeaseSpec spec, Duration timeout) {
+        engine.requireNotClosed();
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; the least is zero");
+        }
+        this.spec = spec;
+        this.timing = Timing.of(spec, engine.traits());
+        long term = spec.term().getAsLong();
+        if (term < 1) {
+            throw new IllegalArgumentException("term is " + term + "; the least is 1");
+        }
+        this.holder = spec.holder().orElse(engine.holder);
+        this.timeout = Timing.min(timeout, Engine.FOREVER);
+        this.clock = engine.clock;
+        this.calledAt = clock.nanoTime();
+        this.callSite = engine.leaks.callSite(calledAt);
+        this.pace = new Pace(clock);
+        this.silentHolder = null;
+    }
+
+    /** The stay of a caller whose own timeout has passed. */
+    PendingAcquire(PendingAcquire caller, SilentHolder silentHolder) {
+        this.spec = caller.spec;
+        this.timing = caller.timing;
+        this.holder = caller.holder;
+        this.clock = caller.clock;
+        this.calledAt = caller.calledAt;
+        this.callSite = caller.callSite;
+        this.timeout = silentHolder.longestStay().plusNanos(clock.nanoTime() - calledAt);
+        this.pace = new Pace(clock);
+        this.silentHolder = silentHolder;
+    }
+
+    boolean waitsOutHolder() {
+        return silentHolder != null;
+    }
+
+    /** Whether the caller only stays for a dead holder, and this record shows that the key is in use. */
+    boolean meetsLivingHolder(LeaseRecord record) {
+        return silentHolder != null && silentHolder.isDisprovedBy(record);
+    }
+
+    /** Whether the caller only stays for a dead holder, and has no reason for that any more. */
+    boolean staysInVain(HeldByOther held) {
+        return meetsLivingHolder(held.record())
+                || (silentHolder != null && held.retryAfter().toNanos() > timeLeft());
+    }
+
+    Patience patience() {
+        Duration left = Duration.ofNanos(Math.max(0, timeLeft()));
+        return new Patience(left, pace.turnsWithin(left), pace.missedTurns(), waitsOutHolder());
+    }
+
+    /** What is left of the caller's timeout, in nanoseconds; not positive once it has ended. */
+    long timeLeft() {
+        return timeout.toNanos() - (clock.nanoTime() - calledAt);
+    }
+
+    /** Whether even the last request should have ended. */
+    boolean isOverdue() {
+        return timeLeft() < -LAST_REQUEST.toNanos();
+    }
+
+    /** How long one acquire that is sent now may take. */
+    Duration requestTimeout() {
+        return Timing.min(timing.requestTimeout(), Timing.max(LAST_REQUEST, Duration.ofNanos(timeLeft())));
+    }
+
+    /** How many are in front in the queue of the record; empty without a place in it. */
+    OptionalInt inFront(LeaseRecord record) {
+        Attempt inQueue = place.get();
+        return inQueue == null ? OptionalInt.empty() : inQueue.placeIn(record);
+    }
+
+    @Nullable
+    HeldByOther heldBy() {
+        return heldBy;
+    }
+
+    void refused(HeldByOther by) {
+        pace.saw(by.record());
+        heldBy = by;
+        failure = null;
+    }
+
+    void noAnswer(RuntimeException why) {
+        failure = why;
+    }
+
+    boolean wasRefused() {
+        return heldBy != null || failure != null;
+    }
+
+    /** What the caller is told if its timeout ends now. */
+    RuntimeException refusal() {
+        RuntimeException noAnswer = failure;
+        if (noAnswer != null) {
+            return noAnswer;
+        }
+        HeldByOther other = heldBy;
+        return other != null
+                ? new LeaseHeldByOtherException(other.record(), other.retryAfter())
+                : new LeaseUnavailableException("timed out after " + Durations.text(timeout)
+                        + ": an earlier caller of this client still waits for the first answer about '" + spec.key()
+                        + "'");
+    }
+
+    /** From now on the caller's thread runs the tries that are put into the queue; null if it does so no more. */
+    synchronized void runTriesOf(@Nullable BlockingQueue<Runnable> queue) {
+        tries = queue;
+    }
+
+    /** Runs a try on the caller's thread if that blocks, so that no other thread has to wake up. */
+    void run(Runnable oneTry, ClientThreads threads) {
+        synchronized (this) {
+            if (tries != null) {
+                tries.add(oneTry);
+                return;
+            }
+        }
+        threads.request(oneTry);
+    }
+}

@@ -1,0 +1,115 @@
+package io.leasehold.client;
+
+import io.leasehold.Capability;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseRecord;
+import io.leasehold.ProviderTraits;
+import io.leasehold.client.ValidityClock.Timing;
+import io.leasehold.spi.LeaseRules;
+import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.random.RandomGenerator;
+
+/**
+ * What a waiter does after a refusal. Each waiter is either notified of its turn, or polls before that can have come.
+ *
+ * @param followedKeys the records that it watches besides its mailbox
+ * @param isNotified whether it learns of its turn without a poll. If not, it polls once more when its timeout ends
+ */
+record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNotified) {
+
+    /** At least so often a caller polls whose turn is not next: it notices a dead holder within a quarter of its ttl. A provider may declare fewer. */
+    private static final int POLLS_PER_TTL = 4;
+
+    /** At least so often a caller polls whose turn may be next: it must see its turn while the claim lasts. */
+    private static final int POLLS_PER_CLAIM = 2;
+
+    private static final Duration SHORTEST_POLL = Duration.ofMillis(10);
+
+    /** If turns take longer, it costs little to be notified of each write. */
+    private static final Duration SLOW_TURN = Duration.ofMillis(80);
+
+    /** Behind so many, a caller without a place may be one of hundreds. Then only turns of {@link #SLOW_TURN_OF_CROWD} are slow. */
+    private static final int LONG_QUEUE = 16;
+
+    private static final Duration SLOW_TURN_OF_CROWD = Duration.ofSeconds(1);
+
+    /** The crowd in front may be smaller than the queue suggests. Then the key is idle for so long at most. */
+    private static final Duration LONGEST_POLL_OF_CROWD = Duration.ofSeconds(1);
+
+    private static final int TURNS_TO_MEASURE = 4;
+
+    static WaitPlan after(HeldByOther held, PendingAcquire caller, ProviderTraits traits, RandomGenerator random) {
+        LeaseRecord record = held.record();
+        OptionalInt place = caller.inFront(record);
+        int inFront = place.orElse(record.queue().size());
+        Duration ofClaim = LeaseRules.claimOf(caller.timing.publishedTtl()).dividedBy(POLLS_PER_CLAIM);
+        Duration ofTtl = record.ttl().dividedBy(Math.max(1, Math.min(POLLS_PER_TTL, traits.requestsPerTtlWaiting())));
+        WaitPlan plan;
+        if (!traits.capabilities().contains(Capability.PUSH_WATCH)) {
+            Duration poll = beforeTurn(caller.pace, inFront, traits.pollInterval());
+            plan = new WaitPlan(Timing.min(poll, Timing.min(ofClaim, ofTtl)), List.of(), false);
+        } else if (place.isEmpty()) {
+            plan = withoutPlace(record, caller.pace, ofTtl);
+        } else {
+            plan = inFront == 0 ? asFirst(record, caller.pace, ofClaim) : new WaitPlan(ofTtl, List.of(), true);
+        }
+        Duration jittered = Duration.ofNanos((long) (plan.untilNextPoll.toNanos() * (1 + random.nextDouble() / 10)));
+        Duration poll =
+                Timing.max(SHORTEST_POLL, Timing.min(jittered, held.retryAfter().plusMillis(1)));
+        return new WaitPlan(poll, plan.followedKeys, plan.isNotified);
+    }
+
+    /**
+     * Half of the time that the caller expects to wait. A grant that has lasted for long will hardly end soon. So the caller notices its turn early where
+     * turns are short, and a long wait costs few requests.
+     */
+    private static Duration beforeTurn(Pace pace, int inFront, Duration pollInterval) {
+        Duration ofQueue = Timing.min(
+                pace.waited(), pace.averageTurn().multipliedBy(inFront).dividedBy(2));
+        Duration expected = Timing.max(pace.ageOfGrant(), ofQueue);
+        return Timing.max(pollInterval.multipliedBy(Math.max(1, inFront)), expected.dividedBy(2));
+    }
+
+    /**
+     * If the holder dies, the first waiter must be the first to know, and a store without ages cannot tell it when the last heartbeat came. So it watches
+     * the heartbeats, once the turn is slow.
+     */
+    private static WaitPlan asFirst(LeaseRecord record, Pace pace, Duration longest) {
+        if (pace.waited().compareTo(SLOW_TURN) < 0) {
+            return new WaitPlan(Timing.min(SLOW_TURN, longest), List.of(), true);
+        }
+        int slot = record.session().indexOf('#');
+        List<String> keys = slot < 0
+                ? List.of(record.key())
+                : List.of(record.key(), LeaseAdmin.SESSIONS + record.session().substring(0, slot));
+        return new WaitPlan(longest, keys, true);
+    }
+
+    /** No mailbox notifies a caller without a place. It polls for one before the queue has had its turns, and watches the key where that is cheap. */
+    private static WaitPlan withoutPlace(LeaseRecord record, Pace pace, Duration longest) {
+        int inFront = record.queue().size();
+        Duration turn = Timing.max(pace.averageTurn(), pace.ageOfGrant());
+        boolean follows = inFront == 0 || turn.compareTo(inFront < LONG_QUEUE ? SLOW_TURN : SLOW_TURN_OF_CROWD) >= 0;
+        Duration ofQueue = turn.multipliedBy(Math.max(1, inFront) * 9L).dividedBy(10);
+        Duration expected = pace.missedTurns() >= TURNS_TO_MEASURE ? ofQueue : Timing.min(pace.waited(), ofQueue);
+        Duration poll = Timing.min(longest, SLOW_TURN.plus(Timing.max(expected, behindCrowd(record, pace))));
+        return new WaitPlan(poll, follows ? List.of(record.key()) : List.of(), follows);
+    }
+
+    /** How long it will take until a caller has missed enough turns for a place in a full queue. Zero if the queue has room. */
+    private static Duration behindCrowd(LeaseRecord record, Pace pace) {
+        long needed = LeaseRules.missedTurnsForPlace(record);
+        if (needed == 0) {
+            return Duration.ZERO;
+        }
+        Duration expected = pace.missedTurns() < TURNS_TO_MEASURE
+                ? pace.lastWait().dividedBy(2)
+                : Timing.max(
+                        pace.averageTurn().multipliedBy(needed - pace.missedTurns()),
+                        pace.waited().dividedBy(2));
+        return Timing.min(expected, LONGEST_POLL_OF_CROWD);
+    }
+}

@@ -1,0 +1,190 @@
+package io.leasehold.client;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseScheduler;
+import io.leasehold.LeaseUnavailableException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
+
+/** The callers of this client that wait, in one {@link WaitQueue} for each key. */
+final class Waiters {
+
+    /** Few keys are fought for. Forgetting one costs a request. */
+    private static final int MOST_KEYS = 10_000;
+
+    private static final int TURNS_OF_A_CROWD = 32;
+
+    private final Engine engine;
+    private final Map<Line, WaitQueue> queues = new ConcurrentHashMap<>();
+
+    /** Keys that our last release granted to somebody else, until one of our callers asks. */
+    private final Map<String, Boolean> handedOn = boundedMap();
+
+    /** Of the keys for which a caller has waited longer than a queue is. */
+    private final Map<String, Duration> lastWaits = boundedMap();
+
+    private volatile boolean isOver;
+
+    /** Those who only stay for a dead holder wait apart: they must leave at its first sign of life, whoever else waits. */
+    private record Line(String key, boolean waitsOutHolder) {}
+
+    Waiters(Engine engine) {
+        this.engine = engine;
+    }
+
+    private static <V> Map<String, V> boundedMap() {
+        return Caffeine.newBuilder()
+                .maximumSize(MOST_KEYS)
+                .executor(Runnable::run)
+                .<String, V>build()
+                .asMap();
+    }
+
+    /** Tries once. Null if somebody else has the key. */
+    @Nullable
+    HeldLease tryAcquire(PendingAcquire caller) throws InterruptedException {
+        HeldLease lease = engine.acquirer.tryNow(caller);
+        if (lease != null || !caller.spec.waitsOutDeadHolder()) {
+            return lease;
+        }
+        Optional<PendingAcquire> stay = stayAfter(caller, caller.refusal());
+        try {
+            return stay.isPresent() ? await(stay.get()) : null;
+        } catch (LeaseHeldByOtherException e) {
+            return null;
+        }
+    }
+
+    /** Blocks until the caller is granted its key. */
+    HeldLease acquire(PendingAcquire caller) throws InterruptedException {
+        try {
+            return acquireWithinTimeout(caller);
+        } catch (LeaseHeldByOtherException e) {
+            return await(stayAfter(caller, e).orElseThrow(() -> e));
+        }
+    }
+
+    private HeldLease acquireWithinTimeout(PendingAcquire caller) throws InterruptedException {
+        if (mayBeFree(caller.spec.key()) || caller.timeout.isZero()) {
+            try {
+                HeldLease lease = engine.acquirer.tryNow(caller);
+                if (lease != null) {
+                    return lease;
+                }
+            } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
+                caller.noAnswer(e);
+            }
+            if (caller.timeLeft() <= 0) {
+                throw caller.refusal();
+            }
+        }
+        return await(caller);
+    }
+
+    /** Not if others of this client wait for the key, or if our own release has just granted it to somebody else. */
+    private boolean mayBeFree(String key) {
+        return (queues.isEmpty() || !queues.containsKey(new Line(key, false)))
+                && (handedOn.isEmpty() || handedOn.remove(key) == null);
+    }
+
+    /** How a call goes on that has ended with this error, if it is to wait out a holder that seems to be dead. */
+    Optional<PendingAcquire> stayAfter(PendingAcquire caller, @Nullable Throwable error) {
+        if (!caller.spec.waitsOutDeadHolder()
+                || caller.waitsOutHolder()
+                || !(error instanceof LeaseHeldByOtherException held)) {
+            return Optional.empty();
+        }
+        return SilentHolder.of(held.record(), engine.clock.wallTime(), caller.timing.publishedTtl())
+                .map(holder -> new PendingAcquire(caller, holder));
+    }
+
+    /** Waits until the caller is granted its key. Its thread runs the tries, so that no other one has to wake up. */
+    private HeldLease await(PendingAcquire caller) throws InterruptedException {
+        BlockingQueue<Runnable> tries = new LinkedBlockingQueue<>();
+        caller.runTriesOf(tries);
+        CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> tries.add(() -> {}));
+        enqueue(caller);
+        try {
+            while (!caller.result.isDone()) {
+                tries.take().run();
+            }
+            return caller.result.get();
+        } catch (InterruptedException e) {
+            caller.result.cancel(false);
+            // it may have been granted at this very moment
+            CompletableFuture<Void> unusedToo = caller.result.thenAccept(engine::giveBack);
+            throw e;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof InterruptedException duringTry) {
+                Thread.interrupted();
+                throw duringTry;
+            } else if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw (RuntimeException) e.getCause(); // nothing else ends a wait
+        } finally {
+            caller.runTriesOf(null);
+            tries.forEach(Runnable::run); // a try that did not begin finds that nobody waits
+        }
+    }
+
+    /** Puts a caller at the end of the queue of its key. Its result completes when it is granted the key, or fails when its timeout ends. */
+    void enqueue(PendingAcquire caller) {
+        Duration lastWait = lastWaits.isEmpty() ? null : lastWaits.remove(caller.spec.key());
+        if (lastWait != null) {
+            caller.pace.follows(lastWait);
+        }
+        WaitQueue queue;
+        do {
+            queue = queues.computeIfAbsent(
+                    new Line(caller.spec.key(), caller.waitsOutHolder()),
+                    line -> new WaitQueue(engine, line.key(), ended -> queues.remove(line, ended)));
+        } while (!queue.join(caller));
+        WaitQueue joined = queue;
+        LeaseScheduler.Timer timer = engine.threads.scheduler.schedule(
+                () -> joined.leave(caller), Duration.ofNanos(Math.max(0, caller.timeLeft())));
+        CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> {
+            timer.cancel();
+            if (lease != null && caller.pace.missedTurns() > TURNS_OF_A_CROWD) {
+                lastWaits.put(caller.spec.key(), caller.pace.waited());
+            }
+            if (error instanceof CancellationException) {
+                joined.leave(caller);
+            }
+        });
+        if (isOver) {
+            joined.close(); // stop() may not have seen a queue that is this new
+        }
+    }
+
+    /** A release of this client was confirmed. Callers that wait here try at once. */
+    void released(String key, boolean isHandedOn) {
+        if (isHandedOn) {
+            handedOn.put(key, true);
+        }
+        WaitQueue queue = queues.isEmpty() ? null : queues.get(new Line(key, false));
+        if (queue != null) {
+            queue.wake();
+        }
+    }
+
+    boolean isOver() {
+        return isOver;
+    }
+
+    /** The client closes, or the JVM shuts down: fails every caller that waits, also those who come later. */
+    void stop() {
+        isOver = true;
+        queues.values().forEach(WaitQueue::close);
+    }
+}

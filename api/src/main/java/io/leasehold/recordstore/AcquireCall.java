@@ -1,0 +1,170 @@
+package io.leasehold.recordstore;
+
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseRecord.Waiter;
+import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.RecordStore.Written;
+import io.leasehold.spi.LeaseRules;
+import io.leasehold.spi.LeaseRules.Transition;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
+import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Grants, takes over, repeats an answer, refuses or joins the queue (rules 2.1, 2.3, 3.1 to 3.4, 4.1 to 4.3, 5.4, 10.5, 10.6). */
+final class AcquireCall extends Call<AcquireResult> {
+
+    /** After so many refused writes, an attempt waits without a place for now. Its writes would only get in the way of others. */
+    private static final int MOST_JOINS = 6;
+
+    private final Protocol protocol;
+    private final AcquireRequest request;
+
+    AcquireCall(Protocol protocol, AcquireRequest request, Duration timeout) {
+        super(protocol, "acquire", request.key(), timeout);
+        this.protocol = protocol;
+        this.request = request;
+    }
+
+    /** A turn that the store has notified needs no request: nobody takes it before the time is over that the waiter counts. */
+    Optional<AcquireResult> answerAtOnce() {
+        if (request.turn() != Turn.AWAIT || store.showsUnconfirmedWrites(key)) {
+            return Optional.empty();
+        }
+        return memory.recall(key)
+                .filter(known -> names(known.record()))
+                .map(known -> decide(new Found(known.record(), known.version())).result())
+                .filter(AcquireResult.Granted.class::isInstance);
+    }
+
+    /**
+     * Only if the key was free: a holder has sent heartbeats meanwhile, so a write would be refused. But an attempt that joins the queue for the first
+     * time was refused a moment ago, and one that confirms its turn was notified of it.
+     */
+    @Override
+    Optional<Known> remembered() {
+        Optional<Known> known = memory.recall(key);
+        if (known.isEmpty() && protocol.createsFirst && request.seenGeneration() == 0) {
+            return Optional.of(new Known(LeaseRecord.neverUsed(key), Version.ABSENT));
+        }
+        return known.filter(last -> LeaseRules.signOfLife(last.record()).isEmpty()
+                || (request.turn() == Turn.JOIN && !hasMissedTurns())
+                || (request.turn().isLater() && names(last.record())));
+    }
+
+    private boolean hasMissedTurns() {
+        return request.patience().missedTurns() > 0 && !request.patience().equals(Patience.ENDLESS);
+    }
+
+    @Override
+    Transition<AcquireResult> decide(Found found) {
+        LeaseRecord record = found.record();
+        protocol.requireHigherTermAfterRestore(record, request.term());
+        Life life = store.life(key);
+        Transition<AcquireResult> transition =
+                LeaseRules.acquire(record, requestFor(record), moment(remaining(found), record, life));
+        AcquireResult result = transition.result();
+        if (result instanceof AcquireResult.HeldByOther held) {
+            memory.notGranted(request.leaseId());
+            LeaseRecord shown =
+                    found.session().map(session -> session.shown(held.record())).orElse(held.record());
+            result = new AcquireResult.HeldByOther(shown, held.retryAfter());
+        }
+        return new Transition<>(
+                transition.next().map(next -> protocol.inThisLife(record, signed(record, next), life)), result);
+    }
+
+    private AcquireRequest requestFor(LeaseRecord record) {
+        if (names(record) && store.showsUnconfirmedWrites(key)) {
+            return request.withTurn(Turn.CONFIRM);
+        }
+        return request.turn() == Turn.JOIN && refusals() >= MOST_JOINS ? request.withTurn(Turn.NONE) : request;
+    }
+
+    private Duration remaining(Found found) {
+        LeaseRecord record = found.record();
+        if (names(record)) {
+            return memory.ownRemaining(request.leaseId(), record.ttl());
+        }
+        int inFront = record.placeOf(request.leaseId()).orElse(record.queue().size());
+        boolean isShortened = request.patience().waitsOutHolder()
+                && LeaseRules.isMinimumHold(record)
+                && found.age().isZero()
+                && record.expiresAt().isBefore(memory.wallTime())
+                && request.ttl().compareTo(record.ttl()) < 0;
+        // nobody holds the rest of a minimum hold, so no holder depends on this wall clock
+        LeaseRecord judged = isShortened ? record.toBuilder().ttl(request.ttl()).build() : record;
+        return memory.remaining(judged, found.session(), inFront);
+    }
+
+    /** Adds what proves that this process is gone and, to a new waiter, where it is notified of its turn. */
+    private LeaseRecord signed(LeaseRecord before, LeaseRecord next) {
+        LeaseRecord.Builder signed = next.toBuilder();
+        if (names(next)) {
+            memory.identity().ifPresent(signed::process);
+        }
+        if (joins(before, next)) {
+            List<Waiter> queue = new ArrayList<>(next.queue());
+            Waiter mine = queue.remove(queue.size() - 1);
+            queue.add(new Waiter(
+                    mine.leaseId(), mine.holder(), mine.ttl(), memory.identity(), store.mailbox(), mine.attributes()));
+            signed.queue(queue);
+        }
+        return signed.build();
+    }
+
+    private boolean joins(LeaseRecord before, LeaseRecord next) {
+        return next.placeOf(request.leaseId()).isPresent()
+                && before.placeOf(request.leaseId()).isEmpty();
+    }
+
+    /** A holder that takes its own lease again, for the rest of a minimum hold, need not warn its own session. */
+    @Override
+    boolean isOfHolder(LeaseRecord record) {
+        return names(record)
+                || (request.reclaim() == Reclaim.OWN_HOLDER
+                        && record.holder().equals(Optional.of(request.holder()))
+                        && record.revoked().isEmpty()
+                        && record.leaseId()
+                                .filter(id -> memory.issued(id) && !protocol.sessions.isMember(id))
+                                .isPresent());
+    }
+
+    @Override
+    Written send(Found before, LeaseRecord next, Duration timeout) throws Exception {
+        long now = memory.clock.nanoTime();
+        if (names(before.record())) {
+            return store.confirm(key, before.version(), next, timeout);
+        }
+        if (names(next)) {
+            memory.attempted(request.leaseId(), now, !next.queue().isEmpty());
+        } else if (joins(before.record(), next)) {
+            memory.waits(request.leaseId(), now);
+            if (isSameLease(before.record(), next)) {
+                return store.join(key, before.version(), next, timeout);
+            }
+        }
+        return store.compareAndSet(key, before.version(), next, timeout);
+    }
+
+    @Override
+    void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
+        if (names(next)) {
+            memory.applied(request.leaseId(), sentNanos);
+        }
+        if (names(next) && !names(before)) {
+            before.leaseId().ifPresent(protocol.sessions::unnamed);
+        }
+    }
+
+    private boolean names(LeaseRecord record) {
+        return record.leaseId().equals(Optional.of(request.leaseId()));
+    }
+}

@@ -1,0 +1,160 @@
+package io.leasehold.recordstore;
+
+import io.leasehold.HolderId;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseAdmin.Forgotten;
+import io.leasehold.LeaseId;
+import io.leasehold.LeaseRecord;
+import io.leasehold.recordstore.RecordScan.Row;
+import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.spi.CleanupProgress;
+import io.leasehold.spi.LeaseRules;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
+import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One call of {@link LeaseAdmin#forget}. It deletes each page of records under the lease {@link LeaseAdmin#CLEANUP}. The attributes of that lease
+ * tell other clients its {@link CleanupProgress}.
+ */
+final class Cleanup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Cleanup.class);
+    private static final Duration LONGEST_STEP = Duration.ofSeconds(10);
+    private static final Duration TTL = Duration.ofMinutes(1);
+    private static final Duration SOON = Duration.ofSeconds(1);
+
+    private final Protocol protocol;
+    private final Memory memory;
+    private final RecordScan scan;
+    private final String prefix;
+    private final Duration idle;
+    private final Instant before;
+    private final Deadline deadline;
+    private long forgotten;
+    private boolean hasRecords;
+    private Duration retryAfter = Duration.ZERO;
+
+    Cleanup(Protocol protocol, RecordScan scan, String prefix, Duration idle, Duration timeout) {
+        this.protocol = protocol;
+        this.memory = protocol.memory;
+        this.scan = scan;
+        this.prefix = prefix;
+        this.idle = idle;
+        this.before = memory.wallTime().minus(idle);
+        this.deadline = new Deadline(timeout, memory.clock);
+    }
+
+    Forgotten run() throws InterruptedException {
+        scan.forEachPage(prefix, deadline, this::forget);
+        if (prefix.isEmpty() && hasRecords && retryAfter.isZero()) {
+            Optional<LeaseId> lease = acquire(1, last -> CleanupProgress.finished(idle, memory.wallTime()));
+            if (lease.isPresent()) {
+                release(lease.get());
+            }
+        }
+        return new Forgotten(forgotten, retryAfter);
+    }
+
+    private Duration step() {
+        return Collections.min(List.of(deadline.required("the cleanup"), LONGEST_STEP));
+    }
+
+    private void retryAfter(Duration least) {
+        retryAfter = Collections.max(List.of(retryAfter, least));
+    }
+
+    private void forget(List<String> page) throws InterruptedException {
+        hasRecords = true;
+        Deadline reading = new Deadline(step(), memory.clock);
+        List<Row> rows = scan.read(page, reading, e -> LOG.debug("a record that cannot be read is kept", e));
+        List<Row> over = rows.stream().filter(this::isOver).toList();
+        long highest = over.stream()
+                .map(Row::record)
+                .filter(record -> !Session.isSession(record)) // its generation counts heartbeats
+                .mapToLong(LeaseRecord::generation)
+                .max()
+                .orElse(1);
+        Deadline alone = new Deadline(TTL.dividedBy(2), memory.clock); // begins before the lease does
+        Optional<LeaseId> lease = acquire(
+                highest, last -> prefix.isEmpty() ? CleanupProgress.running(last, idle) : CleanupProgress.kept(last));
+        if (lease.isPresent()) {
+            for (Row row : over) {
+                delete(row.stored(), alone);
+            }
+            release(lease.get());
+        }
+    }
+
+    /** The wall clock only chooses. Whether a lease or a session is over is decided as for any contender, who would come after all waiters. */
+    private boolean isOver(Row row) {
+        LeaseRecord record = row.record();
+        boolean isCandidate =
+                LeaseRules.mayForget(record.toBuilder().queue(List.of()).build())
+                        && !record.key().equals(LeaseAdmin.CLEANUP)
+                        && !protocol.isOfAnotherLife(record) // it must go on refusing its old term
+                        && !row.session()
+                                .map(session -> session.shown(record))
+                                .orElse(record)
+                                .expiresAt()
+                                .isAfter(before);
+        if (!isCandidate) {
+            return false;
+        }
+        memory.saw(row.stored());
+        Duration remaining =
+                memory.remaining(record, row.session(), record.queue().size());
+        retryAfter(remaining);
+        return remaining.isZero();
+    }
+
+    /** Its token is not below those of the keys that are deleted under it. A key that is used again begins above it. */
+    private Optional<LeaseId> acquire(long leastGeneration, Function<LeaseRecord, Map<String, String>> progress)
+            throws InterruptedException {
+        LeaseRecord last =
+                protocol.inspect(LeaseAdmin.CLEANUP, step()).orElseGet(() -> LeaseRecord.neverUsed(LeaseAdmin.CLEANUP));
+        AcquireRequest request = new AcquireRequest(
+                LeaseAdmin.CLEANUP,
+                LeaseId.random(),
+                last.generation(),
+                HolderId.of("leasehold forget"),
+                TTL,
+                last.term(),
+                AcquireRequest.Reclaim.NEVER,
+                progress.apply(last));
+        AcquireResult result = protocol.acquire(request, leastGeneration, step());
+        if (result instanceof AcquireResult.Granted) {
+            return Optional.of(request.leaseId());
+        }
+        retryAfter(result instanceof AcquireResult.HeldByOther other ? other.retryAfter() : SOON);
+        return Optional.empty();
+    }
+
+    private void release(LeaseId lease) throws InterruptedException {
+        ReleaseResult unused = protocol.release(new ReleaseRequest(LeaseAdmin.CLEANUP, lease), step());
+    }
+
+    private void delete(Stored stored, Deadline alone) throws InterruptedException {
+        String key = stored.record().key();
+        Duration left = Collections.min(List.of(step(), alone.left()));
+        if (left.isZero()) {
+            retryAfter(SOON); // another client may have begun; this one goes on with the next page
+            return;
+        }
+        memory.forget(key);
+        String failure = "the record of '" + key + "' could not be deleted";
+        if (RecordScan.answerOf(failure, () -> protocol.store.delete(key, stored.version(), left))) {
+            forgotten++;
+        }
+    }
+}

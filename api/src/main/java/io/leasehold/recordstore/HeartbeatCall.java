@@ -1,0 +1,95 @@
+package io.leasehold.recordstore;
+
+import io.leasehold.LeaseRecord;
+import io.leasehold.LossReason;
+import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.spi.LeaseRules;
+import io.leasehold.spi.LeaseRules.Moment;
+import io.leasehold.spi.LeaseRules.Transition;
+import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
+import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
+import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult.Lost;
+import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Extends a lease of this process (rules 4.4, 5.5, 6.1). */
+final class HeartbeatCall extends Call<HeartbeatResult> {
+
+    private final Heartbeat beat;
+    private final LeaseGuard guard;
+    private final OwnSessions sessions;
+
+    /** What the record is to name as its session; empty for none. */
+    private final String slot;
+
+    HeartbeatCall(Protocol protocol, Heartbeat beat, String slot, Duration timeout) {
+        super(protocol, "heartbeat", beat.guard().key(), timeout);
+        this.beat = beat;
+        this.guard = beat.guard();
+        this.sessions = protocol.sessions;
+        this.slot = slot;
+    }
+
+    /** If its ttl has passed since the last confirmed heartbeat, the lease is lost without a request, even if nobody has taken the key yet. */
+    Optional<HeartbeatResult> answerAtOnce() {
+        HeartbeatResult best = judge(asGranted()).result();
+        if (best instanceof HeartbeatResult.StillHeld) {
+            return Optional.empty();
+        }
+        Optional<LeaseRecord> known = memory.recall(key).map(Known::record);
+        return Optional.of(best instanceof Lost lost ? new Lost(lost.reason(), known) : best);
+    }
+
+    /** The record as it would be if nobody but the holder had written it since the grant. */
+    private LeaseRecord asGranted() {
+        return new LeaseRecord.Builder(key)
+                .term(guard.token().term())
+                .grantedTerm(guard.token().term())
+                .generation(guard.token().generation())
+                .leaseId(guard.leaseId())
+                .holder(guard.holder())
+                .ttl(guard.ttl())
+                .build();
+    }
+
+    @Override
+    Optional<Known> remembered() {
+        return memory.recall(key).filter(known -> known.record().leaseId().equals(Optional.of(guard.leaseId())));
+    }
+
+    @Override
+    Transition<HeartbeatResult> decide(Found found) {
+        Transition<HeartbeatResult> transition = judge(found.record());
+        return new Transition<>(
+                transition.next().map(next -> next.toBuilder().session(slot).build()), transition.result());
+    }
+
+    private Transition<HeartbeatResult> judge(LeaseRecord record) {
+        Duration remaining = memory.ownRemaining(guard.leaseId(), guard.ttl());
+        Transition<HeartbeatResult> transition =
+                LeaseRules.heartbeat(record, beat, new Moment(remaining, memory.wallTime()));
+        return new Transition<>(transition.next(), explained(transition.result()));
+    }
+
+    /** A grant that is missing was not deleted if another server has taken over since it was last confirmed. */
+    private HeartbeatResult explained(HeartbeatResult result) {
+        Life life = store.life(key);
+        boolean isNewLife = !life.equals(Life.ENDLESS) && memory.appliedBefore(guard.leaseId(), life.seenNanos());
+        return isNewLife && result instanceof Lost lost && lost.reason() == LossReason.MISSING
+                ? new Lost(LossReason.FAILED_OVER, lost.observed())
+                : result;
+    }
+
+    @Override
+    boolean isOfHolder(LeaseRecord record) {
+        return true;
+    }
+
+    @Override
+    void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
+        memory.applied(guard.leaseId(), sentNanos);
+        sessions.unnamed(guard.leaseId());
+    }
+}

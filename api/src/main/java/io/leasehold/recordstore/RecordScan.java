@@ -1,0 +1,149 @@
+package io.leasehold.recordstore;
+
+import io.leasehold.Durations;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.RecordStore.Stored;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/** Reads all records of a store in pages of 1,000, because there may be more keys than memory. Thread-safe. */
+final class RecordScan {
+
+    private static final int KEYS_PER_PAGE = 1_000;
+
+    private final RecordStore store;
+    private final Memory memory;
+
+    /** A record, and the session that keeps its lease. */
+    record Row(Stored stored, Optional<Session> session) {
+        LeaseRecord record() {
+            return stored.record();
+        }
+    }
+
+    /** What is done with a part of the keys. */
+    @FunctionalInterface
+    interface Page {
+        void of(List<String> keys) throws InterruptedException;
+    }
+
+    RecordScan(RecordStore store, Memory memory) {
+        this.store = store;
+        this.memory = memory;
+    }
+
+    void forEachPage(String prefix, Deadline deadline, Page action) throws InterruptedException {
+        String failure = "the keys of '" + prefix + "' could not be listed";
+        Iterator<String> keys = answerOf(
+                failure,
+                () -> store.keys(prefix, deadline.required("listing the keys")).iterator());
+        while (answerOf(failure, keys::hasNext)) {
+            action.of(answerOf(failure, () -> nextPage(keys)));
+        }
+    }
+
+    private static List<String> nextPage(Iterator<String> keys) {
+        Set<String> page = new LinkedHashSet<>(); // a store may give a key twice
+        while (page.size() < KEYS_PER_PAGE && keys.hasNext()) {
+            page.add(keys.next());
+        }
+        return List.copyOf(page);
+    }
+
+    /** Sends a request that changes no lease. */
+    static <T> T answerOf(String failure, Callable<T> request) throws InterruptedException {
+        try {
+            return request.call();
+        } catch (InterruptedException | LeaseException e) {
+            if (Thread.interrupted()) { // an iterator cannot throw InterruptedException
+                throw new InterruptedException();
+            }
+            throw e;
+        } catch (Exception e) {
+            throw new LeaseUnavailableException(failure + ": " + e, e);
+        }
+    }
+
+    /** Leaves out the records that have vanished since their keys were listed. */
+    List<Row> read(List<String> keys, Deadline deadline, Consumer<InvalidLeaseRecordException> unreadable)
+            throws InterruptedException {
+        List<Stored> found = new ArrayList<>();
+        for (CompletableFuture<Optional<Stored>> answer : ask(keys, deadline).values()) {
+            try {
+                await(answer, deadline).ifPresent(found::add);
+            } catch (InvalidLeaseRecordException e) {
+                unreadable.accept(e);
+            }
+        }
+        Map<String, CompletableFuture<Optional<Stored>>> sessions = ask(
+                found.stream()
+                        .map(Stored::record)
+                        .filter(record -> !record.session().isEmpty())
+                        .map(Session::keyOf)
+                        .distinct()
+                        .toList(),
+                deadline);
+        Map<String, Session> seen = new HashMap<>();
+        List<Row> rows = new ArrayList<>();
+        for (Stored stored : found) {
+            LeaseRecord record = stored.record();
+            String name = record.session().isEmpty() ? "" : Session.keyOf(record);
+            if (!name.isEmpty() && !seen.containsKey(name)) {
+                seen.put(name, memory.sawSession(record, await(Objects.requireNonNull(sessions.get(name)), deadline)));
+            }
+            rows.add(new Row(stored, Optional.ofNullable(seen.get(name))));
+        }
+        return rows;
+    }
+
+    private Map<String, CompletableFuture<Optional<Stored>>> ask(List<String> keys, Deadline deadline)
+            throws InterruptedException {
+        Map<String, CompletableFuture<Optional<Stored>>> answers = new LinkedHashMap<>();
+        keys.forEach(key -> answers.put(key, new CompletableFuture<>()));
+        if (keys.isEmpty()) {
+            return answers;
+        }
+        store.readAll(keys, deadline.left(), new RecordStore.Answers<>() {
+            @Override
+            public void answered(String key, Optional<Stored> answer) {
+                Objects.requireNonNull(answers.get(key)).complete(answer);
+            }
+
+            @Override
+            public void failed(String key, Exception cause) {
+                Objects.requireNonNull(answers.get(key)).completeExceptionally(cause);
+            }
+        });
+        return answers;
+    }
+
+    private static <T> T await(CompletableFuture<T> answer, Deadline deadline) throws InterruptedException {
+        try {
+            return answer.get(deadline.left().toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof LeaseException known
+                    ? known
+                    : new LeaseUnavailableException("a record could not be read: " + e.getCause(), e);
+        } catch (TimeoutException e) {
+            throw new LeaseUnavailableException(
+                    "the records were not read within " + Durations.text(deadline.timeout), e);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.leasehold.simulation;
+
+/** A rule of the production code that is broken on purpose. Some seed must show each, or the simulation proves nothing (rule 15.1). */
+enum Mutant {
+    // the five principles of progress, see docs/design.md
+    RELEASER_RETAKES_ITS_PLACE(
+            "spi/QueueRules.java", "return NEWCOMER_BYTES + doublings * PLACE_BYTES;", "return QUEUE_BYTES;"),
+    EVERY_CALLER_GETS_A_PLACE("spi/QueueRules.java", "|| !staysForTurn(record, request.patience(), remaining)", ""),
+    NO_POLL_AT_THE_TIMEOUT("client/WaitQueue.java", "isNotified = plan.isNotified();", ""),
+    NOBODY_WAITS_OUT_A_DEAD_HOLDER("client/SilentHolder.java", "if (isPlausible ||", "if (true ||"),
+    LOST_LEASE_FREED_AT_ONCE(
+            "client/Engine.java",
+            "(reason == LossReason.FENCED || isNeverReleased) && lease.timing.lockDelay().isZero()",
+            "true"),
+    SESSION_CHECKS_NO_RECORD("recordstore/OwnSession.java", "if (!asked.isEmpty()) {", "if (false) {"),
+
+    CLAIM_GIVEN_TO_THE_APPLICATION("client/Acquirer.java", "&& isUnconfirmed(turn)", "&& false"),
+    TURN_COUNTED_FROM_ITS_NOTIFICATION(
+            "client/Acquirer.java",
+            "isSoon ? inQueue.awaiting() :",
+            "true ? new Attempt(inQueue.caller, inQueue.request.withTurn(Turn.AWAIT), engine.clock.start()) :"),
+    WINDOW_WITHOUT_MARGIN("client/ValidityClock.java", "(long) (usable * margin)", "(long) (usable * 0.01)"),
+    SUSPEND_NOT_NOTICED("client/ValidityClock.java", "Math.abs(drift) <= window.threshold() ? left :", "true ? left :"),
+    WINDOW_COUNTED_FROM_THE_ANSWER(
+            "client/KeepAlive.java",
+            "ValidityWindow.of(sent, lease.timing",
+            "ValidityWindow.of(engine.clock.start(), lease.timing"),
+    CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL(
+            "recordstore/Memory.java",
+            "record.lasts().plus(HEAD_START",
+            "record.lasts().multipliedBy(9).dividedBy(10).plus(HEAD_START"),
+    CONTENDER_BLIND_TO_HEARTBEATS("spi/LeaseRules.java", "+ \" beat \" + record.beat())", ")"),
+    CONTENDER_NEVER_TAKES_OVER("recordstore/Memory.java", ".minus(silence)", ""),
+    GENERATION_RESET_ON_RELEASE("spi/LeaseRules.java", "next.free()", "next.free().generation(0)"),
+    TERM_RESET_ON_RELEASE("spi/LeaseRules.java", "next.free()", "next.free().term(1).grantedTerm(1)"),
+    PLACE_KEPT_AFTER_GIVING_UP("spi/LeaseRules.java", "without(request.leaseId(), record.queue())", "record.queue()"),
+    SUCCESSOR_IGNORED("spi/LeaseRules.java", "return isPromised ?", "return false ?"),
+    FAILOVER_IGNORED(
+            "recordstore/Call.java", "memory.wallTime(), life.leastGeneration(record))", "memory.wallTime(), 1)"),
+    FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/Call.java", "raiseLeastGeneration(cleanup.generation() + 1);", ""),
+    FORGOTTEN_WITH_ITS_RAISED_TERM("spi/LeaseRules.java", "return record.term() == 1 &&", "return"),
+    FORGOTTEN_BY_THE_WALL_CLOCK("recordstore/Cleanup.java", "return remaining.isZero();", "return true;"),
+    DEAD_WAITERS_KEEP_A_RECORD("recordstore/Cleanup.java", "record.toBuilder().queue(List.of()).build()", "record"),
+    SESSION_NOT_WARNED("recordstore/Call.java", "if (session.isOver()) {", "if (true) {"),
+    SESSION_IGNORES_WARNINGS("recordstore/OwnSession.java", "changed.or(now.look());", ""),
+    SESSION_DROPS_LIVING_LEASES("recordstore/OwnSession.java", "(BitSet) keeps.clone()", "new BitSet()"),
+    MISSING_SESSION_COUNTS_AS_DEAD("recordstore/Memory.java", "session.beat() == 0 && ofSession", "false && ofSession");
+
+    final String file;
+    final String right;
+    final String wrong;
+
+    Mutant(String file, String right, String wrong) {
+        this.file = file;
+        this.right = right;
+        this.wrong = wrong;
+    }
+}

@@ -1,0 +1,110 @@
+package io.leasehold.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Plays many seeded worlds. docs/testing.md says what they check, and how to replay one. */
+class SimulationTest {
+
+    private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
+    private static final long SEEDS =
+            Long.getLong("leasehold.seeds", System.getProperty("leasehold.seed") == null ? 200 : 1);
+
+    /** Within so many seeds each mutant must be caught. */
+    private static final long MUTANT_SEEDS = 3_000;
+
+    private static final String FIRST_RELEASE = "1a1d4582";
+
+    @Test
+    void r15_1_noSeedBreaksAPromise() throws IOException {
+        Seeds seeds = Seeds.play(FIRST_SEED, SEEDS, List.of(Builds.TODAY));
+        System.out.printf("%d seeds from %d: %s%n", SEEDS, FIRST_SEED, seeds.counts);
+        if (!seeds.failed.isEmpty()) {
+            long seed = seeds.failed.firstKey();
+            Path trace =
+                    Files.createDirectories(Path.of("target", "simulation")).resolve(seed + ".txt");
+            Files.write(trace, traceOf(seed));
+            assertThat(seeds.failed)
+                    .as("failed seeds; the first is traced in %s", trace.toAbsolutePath())
+                    .isEmpty();
+        }
+        if (SEEDS >= 200) {
+            requireNotIdle(seeds.counts);
+        }
+    }
+
+    private static void requireNotIdle(Map<String, Long> counts) {
+        assertThat(counts.get("grants")).as("grants").isGreaterThan(50 * SEEDS);
+        assertThat(counts.get("takeovers")).as("takeovers").isGreaterThan(SEEDS / 2);
+        assertThat(counts)
+                .containsKeys(
+                        "stale tokens refused by the gate",
+                        "requests without an answer",
+                        "records deleted",
+                        "writes of sessions",
+                        "joins beside the record");
+        assertThat(counts.keySet())
+                .filteredOn(what -> what.startsWith("faults"))
+                .hasSize(Fault.values().length);
+    }
+
+    private static List<String> traceOf(long seed) {
+        List<String> lines = new ArrayList<>();
+        World.of(seed, List.of(Builds.TODAY)).tracedTo(lines::add).play();
+        return lines;
+    }
+
+    @Test
+    void twoRunsOfOneSeedAgreeInEveryEvent() {
+        for (long seed = 2; seed <= 6; seed++) {
+            assertThat(traceOf(seed)).as("seed %d", seed).hasSizeGreaterThan(20).isEqualTo(traceOf(seed));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void eachMutantFitsTheCode(Mutant mutant) throws IOException {
+        assertThat(Builds.mutatedSource(mutant.file, mutant.right, mutant.wrong))
+                .contains(mutant.wrong);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void r15_1_eachMutantIsCaught(Mutant mutant, @TempDir Path directory) throws IOException {
+        ClientCode code = Builds.mutated(mutant.file, mutant.right, mutant.wrong, directory);
+        Seeds seeds = Seeds.playUntil(1, MUTANT_SEEDS, List.of(code), world -> !world.failures.isEmpty());
+        assertThat(seeds.failed).as("seeds that catch %s", mutant).isNotEmpty();
+        System.out.printf("%s: seed %d, %s%n", mutant, seeds.failed.firstKey(), seeds.failuresByCheck.keySet());
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("upgrade")
+    void clientsOfTheFirstReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
+        ClientCode old = Builds.released(FIRST_RELEASE, directory);
+        assertThat(Seeds.play(FIRST_SEED, SEEDS, List.of(old, Builds.TODAY)).failed)
+                .isEmpty();
+    }
+
+    /** The control for the checks of progress: that release has the faults that they were written for. */
+    @Test
+    @Tag("slow")
+    @Tag("upgrade")
+    void theFirstReleaseAloneFails(@TempDir Path directory) throws Exception {
+        Seeds seeds = Seeds.play(1, 100, List.of(Builds.released(FIRST_RELEASE, directory)));
+        assertThat(seeds.failuresByCheck)
+                .containsKeys(Check.IDLE, Check.SHORT_WINDOW, Check.FREED_EARLY, Check.UNNOTICED);
+    }
+}
