@@ -9,6 +9,7 @@ import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.dynamodb.DynamoDbRecordStore.Address;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +75,8 @@ public final class DynamoDbLeases {
     private Optional<AwsCredentialsProvider> credentials = Optional.empty();
     private Optional<Function<LeaseClock, Connection>> client = Optional.empty();
     private boolean createIfMissing;
+    private Duration pollInterval = ReadCosts.POLL_INTERVAL.defaultValue();
+    private int maxChecksPerSecond = ReadCosts.MAX_CHECKS_PER_SECOND.defaultValue();
 
     private DynamoDbLeases(String table) {
         this.table = table;
@@ -115,6 +118,18 @@ public final class DynamoDbLeases {
     /** Brings credentials, never closed here; found by the SDK's own chain if not set. Not with a client handed in. */
     public DynamoDbLeases credentials(AwsCredentialsProvider credentials) {
         this.credentials = Optional.of(credentials);
+        return this;
+    }
+
+    /** Sets the shortest time between two reads of a waiter; 20 ms if not set. It reads less often the longer a turn lasts. */
+    public DynamoDbLeases pollInterval(Duration pollInterval) {
+        this.pollInterval = pollInterval;
+        return this;
+    }
+
+    /** Limits the reads with which a client checks that the records of its leases are still there; 1,000 if not set. */
+    public DynamoDbLeases maxChecksPerSecond(int maxChecksPerSecond) {
+        this.maxChecksPerSecond = maxChecksPerSecond;
         return this;
     }
 
@@ -168,7 +183,8 @@ public final class DynamoDbLeases {
             TableCheck.Safe safe = new TableCheck(connection, table, keyAttribute).require(createIfMissing);
             RecordStoreProvider provider = RecordStoreProvider.over(
                             new DynamoDbRecordStore(connection, address), context)
-                    .traits(TRAITS)
+                    .traits(TRAITS.withPollInterval(pollInterval))
+                    .maxChecksPerSecond(maxChecksPerSecond)
                     .createFirst()
                     .incarnation(safe.id())
                     .build();

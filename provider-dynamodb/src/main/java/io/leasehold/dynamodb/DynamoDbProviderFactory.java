@@ -4,6 +4,7 @@ import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
 import java.util.List;
@@ -59,7 +60,8 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
 
     @Override
     public List<Setting<?>> settings() {
-        return List.of(REGION, ENDPOINT, KEY, NAMESPACE, CREATE);
+        return List.of(
+                REGION, ENDPOINT, KEY, NAMESPACE, CREATE, ReadCosts.POLL_INTERVAL, ReadCosts.MAX_CHECKS_PER_SECOND);
     }
 
     @Override
@@ -73,7 +75,9 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
                 .region(settings.get(REGION))
                 .endpoint(settings.get(ENDPOINT))
                 .key(settings.get(KEY))
-                .namespace(settings.get(NAMESPACE));
+                .namespace(settings.get(NAMESPACE))
+                .pollInterval(settings.get(ReadCosts.POLL_INTERVAL))
+                .maxChecksPerSecond(settings.get(ReadCosts.MAX_CHECKS_PER_SECOND));
         return (settings.get(CREATE) == Creation.TRUE ? leases.create() : leases).open(context);
     }
 

@@ -48,6 +48,11 @@ final class JdbcRecordStore implements RecordStore {
     private static final String UPDATE =
             "update leasehold set version = ?, record = ?, written = {now}, server = {server}"
                     + " where name = ? and version = ? and ? in ('', {server})";
+
+    /** For a bystander's write. The order of the assignments matters: on MySQL, each sees those before it. */
+    private static final String UPDATE_KEEPING_AGE =
+            UPDATE.replace("written = {now}", "written = case when server = {server} then written else {now} end");
+
     private static final String NOTIFY = "select pg_notify('leasehold', ?)";
     private static final String DELETE = "delete from leasehold where name = ? and version = ?";
     private static final String NAMES = "select name from leasehold where name > ? order by name limit 1000";
@@ -98,7 +103,7 @@ final class JdbcRecordStore implements RecordStore {
             }
             Duration age = believesClock ? server.age(row.getString(4), row.getLong(3)) : Duration.ZERO;
             LeaseRecord record = RecordCodec.decode(key, row.getString(6).getBytes(UTF_8));
-            return Optional.of(new Stored(record, new Version(version), age));
+            return Optional.of(new Stored(record, new Version(version).noting(record), age));
         }
     }
 
@@ -120,7 +125,8 @@ final class JdbcRecordStore implements RecordStore {
             boolean isGrant = !write.expected().text().startsWith(record.generation() + "/");
             values.add(isGrant ? record.incarnation() : "");
         }
-        try (PreparedStatement statement = prepare(connection, isNew ? INSERT : UPDATE, values.toArray())) {
+        String update = write.expected().keepsAge(record) ? UPDATE_KEEPING_AGE : UPDATE;
+        try (PreparedStatement statement = prepare(connection, isNew ? INSERT : update, values.toArray())) {
             if (statement.executeUpdate() == 0) {
                 return Written.REFUSED;
             }
@@ -134,7 +140,7 @@ final class JdbcRecordStore implements RecordStore {
         if (notifications.isPresent() && !isHeartbeat) {
             notify(connection, Notifications.message(name, version, json));
         }
-        return Written.as(new Version(version));
+        return Written.as(new Version(version).noting(record));
     }
 
     /**
@@ -333,7 +339,8 @@ final class JdbcRecordStore implements RecordStore {
         }
 
         private static Stored stored(String key, String[] parts) {
-            return new Stored(RecordCodec.decode(key, parts[2].getBytes(UTF_8)), new Version(parts[1]));
+            LeaseRecord record = RecordCodec.decode(key, parts[2].getBytes(UTF_8));
+            return new Stored(record, new Version(parts[1]).noting(record));
         }
 
         /** The connection may go back to a pool. */

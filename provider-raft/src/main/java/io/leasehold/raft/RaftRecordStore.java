@@ -57,10 +57,9 @@ final class RaftRecordStore implements RecordStore {
     }
 
     static Stored stored(io.leasehold.raft.protocol.Stored stored) {
-        return new Stored(
-                RecordCodec.decode(stored.getKey(), stored.getRecord().toByteArray()),
-                Version.of(stored.getVersion()),
-                Duration.ofMillis(stored.getAgeMs()));
+        LeaseRecord record =
+                RecordCodec.decode(stored.getKey(), stored.getRecord().toByteArray());
+        return new Stored(record, Version.of(stored.getVersion()).noting(record), Duration.ofMillis(stored.getAgeMs()));
     }
 
     @Override
@@ -101,11 +100,12 @@ final class RaftRecordStore implements RecordStore {
                         .setExpected(expected.number())
                         .setRecord(UnsafeByteOperations.unsafeWrap(RecordCodec.encode(record)))
                         .setTtlMs(untilExpiry(record).toMillis())
+                        .setKeepsAge(expected.keepsAge(record))
                         .setMailbox(record.mailbox()));
         Answer answer = group.execute("writing '" + key + "'", put, timeout);
         return answer.getVersion() == 0
                 ? new Written(Optional.empty(), stored(answer))
-                : Written.as(Version.of(answer.getVersion()));
+                : Written.as(Version.of(answer.getVersion()).noting(record));
     }
 
     /** When waiters are to be told that nobody extends the record any more. A lease that a session keeps has no time of its own. */

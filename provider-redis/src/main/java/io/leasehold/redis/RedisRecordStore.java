@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps each record in one string of Redis: {@code VERSION SERVER TIME RECORD}. The server that wrote it is named by its replication id, and the
- * time is that server's clock in microseconds.
+ * time is that server's clock in microseconds. A bystander's write leaves the time as it is.
  *
  * <p>All reads and writes are one {@link #SCRIPT}. {@link #compareAndSet} tells how a write is made. {@link Servers} finds the server that has a
  * key, and {@link Server} sends the script to it. Another server may take over that has missed writes; docs/RECORD.md says how tokens stay in order.
@@ -60,7 +60,7 @@ final class RedisRecordStore implements RecordStore {
      */
     static final String SCRIPT = """
             local key = KEYS[1]
-            local expected, version, server, replicas, record, publish, mailbox = unpack(ARGV)
+            local expected, version, server, replicas, record, publish, mailbox, keepsAge = unpack(ARGV)
             local found = redis.call('GET', key)
             local matches = found and string.sub(found, 1, #expected + 1) == expected .. ' ' or not found and expected == ''
             local time = redis.call('TIME')
@@ -81,6 +81,10 @@ final class RedisRecordStore implements RecordStore {
               if record == '' then
                 redis.call('DEL', key)
                 return 0
+              end
+              if keepsAge == 'yes' and found then
+                local writer, written = string.match(found, '^%S+ (%S*) (%d+) ')
+                if writer == server then now = written end
               end
               local value = version .. ' ' .. server .. ' ' .. now .. ' ' .. record
               redis.call('SET', key, value)
@@ -156,15 +160,13 @@ final class RedisRecordStore implements RecordStore {
             Answer answer = isGrant
                     ? grant(expected, next, record, server, deadline)
                     : server.ask(writing(expected, next, record, server.id(), ""), deadline);
-            return answer.isWritten()
-                    ? Written.as(next)
-                    : found(key, answer, server).map(Written::refusedFor).orElse(Written.REFUSED);
+            return written(key, answer, next, server);
         });
     }
 
     /** No two writes have the same version, even if a server has taken over that knows only one of them. */
     private Version nextVersion(LeaseRecord record) {
-        return new Version(record.generation() + "/" + client + "-" + writes.incrementAndGet());
+        return new Version(record.generation() + "/" + client + "-" + writes.incrementAndGet()).noting(record);
     }
 
     /** Calls the script with what its first lines name. */
@@ -178,7 +180,8 @@ final class RedisRecordStore implements RecordStore {
                 replicas,
                 RecordCodec.encode(record),
                 publish,
-                record.mailbox());
+                record.mailbox(),
+                expected.keepsAge(record) ? "yes" : "");
     }
 
     /**
@@ -190,23 +193,67 @@ final class RedisRecordStore implements RecordStore {
         String id = server.id();
         boolean isLease = record.namesLease(); // else it is the heartbeat of a session, which comes again soon
         int reachable = isLease ? server.replicas() : 0;
-        int needed = isLease ? neededReplicas.orElse(reachable) : 0;
+        // a waiter may have seen a turn already, so it is never taken back. The waiter waits for the replicas itself,
+        // when it confirms
+        int needed = isLease && record.claim().isZero() ? neededReplicas.orElse(reachable) : 0;
         Call call = writing(expected, next, record, record.incarnation(), Integer.toString(reachable));
         Answer answer = server.grant(call, needed, deadline);
-        if (answer.isWritten() ? answer.arrived() < needed : answer.replicas() < reachable) {
-            if (server.replicas() == reachable) { // else another call has just looked
-                server.lookAgain(reading(record.key()), deadline);
-            }
-            boolean isReplaced = !server.id().equals(id);
-            boolean isShort = answer.arrived() < neededReplicas.orElseGet(server::replicas);
-            if (answer.isWritten() && (isReplaced || isShort)) {
-                LeaseRecord free = released(record);
-                server.ask(writing(next, nextVersion(free), free, server.id(), ""), deadline);
-                throw new LeaseUnavailableException("the grant of '" + record.key() + "' reached " + answer.arrived()
-                        + " of " + needed + " replicas and was taken back");
-            }
+        if (isMissedByReplicas(answer, needed, reachable, server, id, record.key(), deadline)) {
+            LeaseRecord free = released(record);
+            server.ask(writing(next, nextVersion(free), free, server.id(), ""), deadline);
+            throw new LeaseUnavailableException("the grant of '" + record.key() + "' reached " + answer.arrived()
+                    + " of " + needed + " replicas and was taken back");
         }
         return answer;
+    }
+
+    /** The script shows a write before the replicas have it. */
+    @Override
+    public boolean showsUnconfirmedWrites(String key) {
+        return neededReplicas.orElseGet(servers.of(name(key))::replicas) > 0;
+    }
+
+    /** Replicas that have this write also have the grant before it. */
+    @Override
+    public Written confirm(String key, Version expected, LeaseRecord record, Duration timeout)
+            throws InterruptedException {
+        if (!showsUnconfirmedWrites(key)) {
+            return compareAndSet(key, expected, record, timeout);
+        }
+        Deadline deadline = new Deadline(timeout, clock);
+        Version next = nextVersion(record);
+        return ask(key, deadline, server -> {
+            String id = server.id();
+            int reachable = server.replicas();
+            int needed = neededReplicas.orElse(reachable);
+            Answer answer =
+                    server.grant(writing(expected, next, record, id, Integer.toString(reachable)), needed, deadline);
+            if (isMissedByReplicas(answer, needed, reachable, server, id, key, deadline)) {
+                throw new LeaseUnavailableException("the turn for '" + key + "' reached " + answer.arrived() + " of "
+                        + needed + " replicas, so it is not used yet");
+            }
+            return written(key, answer, next, server);
+        });
+    }
+
+    /** Whether a write was applied that too few replicas have. If replicas are missing, asks the server how many it has now. */
+    private boolean isMissedByReplicas(
+            Answer answer, int needed, int reachable, Server server, String id, String key, Deadline deadline)
+            throws InterruptedException, Failure {
+        if (answer.isWritten() ? answer.arrived() >= needed : answer.replicas() >= reachable) {
+            return false;
+        }
+        if (server.replicas() == reachable) { // else another call has just looked
+            server.lookAgain(reading(key), deadline);
+        }
+        boolean isReplaced = !server.id().equals(id);
+        return answer.isWritten() && (isReplaced || answer.arrived() < neededReplicas.orElseGet(server::replicas));
+    }
+
+    private Written written(String key, Answer answer, Version next, Server server) {
+        return answer.isWritten()
+                ? Written.as(next)
+                : found(key, answer, server).map(Written::refusedFor).orElse(Written.REFUSED);
     }
 
     /** Frees the key again, for nobody: a server that takes over may not know this grant, nor the next one. */
@@ -259,7 +306,7 @@ final class RedisRecordStore implements RecordStore {
         Duration age = server != null && believesClock
                 ? server.age(head.group("server"), Long.parseLong(head.group("time")))
                 : Duration.ZERO;
-        return new Stored(record, new Version(head.group("version")), age);
+        return new Stored(record, new Version(head.group("version")).noting(record), age);
     }
 
     /** Asks each server for all of its keys at the same time. */

@@ -4,7 +4,10 @@ import io.leasehold.Capability;
 import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.net.URI;
 import java.time.Duration;
@@ -83,6 +86,16 @@ public final class S3ProviderFactory extends RecordStoreFactory {
         }
     }
 
+    @Override
+    protected void configure(
+            RecordStoreProvider.Builder builder,
+            ProviderTraits declared,
+            RecordStore store,
+            ProviderSettings settings) {
+        builder.traits(declared.withPollInterval(settings.get(ReadCosts.POLL_INTERVAL)))
+                .maxChecksPerSecond(settings.get(ReadCosts.MAX_CHECKS_PER_SECOND));
+    }
+
     private static S3Client open(ProviderSettings settings) {
         String endpoint = settings.get(ENDPOINT);
         S3ClientBuilder builder = S3Client.builder()
@@ -105,6 +118,6 @@ public final class S3ProviderFactory extends RecordStoreFactory {
 
     @Override
     public List<Setting<?>> settings() {
-        return List.of(REGION, ENDPOINT, REDDB_TTL);
+        return List.of(REGION, ENDPOINT, REDDB_TTL, ReadCosts.POLL_INTERVAL, ReadCosts.MAX_CHECKS_PER_SECOND);
     }
 }

@@ -30,11 +30,8 @@ public final class ZooKeeperProvider {
 
     private static final Duration BOUND = Duration.ofSeconds(1);
 
-    /**
-     * A waiter looks at each heartbeat that a watch tells of, because from the last one it counts the ttl of a holder that died. It also looks
-     * twice per ttl in case a watch was lost.
-     */
-    private static final int LOOKS_PER_TTL = 8;
+    /** The first waiter reads the record after each of the five heartbeats, because a watch does not bring it, and once between two of them. */
+    private static final int LOOKS_PER_TTL = 11;
 
     static final ProviderTraits TRAITS = ProviderTraits.of(
                     Duration.ofMillis(500),

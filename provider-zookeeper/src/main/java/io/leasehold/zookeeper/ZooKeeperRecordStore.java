@@ -59,8 +59,9 @@ import org.slf4j.LoggerFactory;
  * of the holder's release. Whoever reads the record sees them at the end of the queue, and whoever writes it next takes them over.
  *
  * <p>ZooKeeper answers reads from the server that a client is connected to. This server may be behind what others have written. So each read
- * from a member of an ensemble follows a {@code sync} on the same connection, which costs a request but no further wait. Where there
- * is one server, only the first read of a session does, and the first after a write without an answer.
+ * from a member of an ensemble follows an empty transaction on the same connection, which a quorum has to answer. A {@code sync} would not do: the
+ * leader answers it without having applied all that others were told. Where there is one server, a {@code sync} precedes the first read of a
+ * session, and the first after a write without an answer.
  */
 final class ZooKeeperRecordStore implements RecordStore {
 
@@ -336,7 +337,10 @@ final class ZooKeeperRecordStore implements RecordStore {
         boolean isNewSession = zk.getSessionId() != syncedSession;
         if (mayBeBehind.getAndSet(false) || isNewSession || isEnsemble) {
             syncedSession = zk.getSessionId();
-            Future<?> unused = Requests.sync(zk, layout.root()).whenComplete((done, failure) -> {
+            CompletableFuture<?> caughtUp = isEnsemble
+                    ? Requests.all(zk, List.of(Op.check(layout.root(), ANY)))
+                    : Requests.sync(zk, layout.root());
+            Future<?> unused = caughtUp.whenComplete((done, failure) -> {
                 if (failure != null) {
                     mayBeBehind.set(true);
                 }

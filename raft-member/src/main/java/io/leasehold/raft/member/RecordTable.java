@@ -156,7 +156,8 @@ final class RecordTable {
         if ((present == null ? 0 : present.version()) != put.getExpected()) {
             return read(List.of(put.getKey()));
         }
-        Value next = new Value(revision.incrementAndGet(), put.getRecord(), put.getTtlMs(), false, clock.nanoTime());
+        long since = present != null && put.getKeepsAge() ? present.appliedNanos() : clock.nanoTime();
+        Value next = new Value(revision.incrementAndGet(), put.getRecord(), put.getTtlMs(), false, since);
         @Nullable Value unused = records.put(put.getKey(), next);
         tell(new Change(Event.Kind.WRITTEN, next.version(), put.getKey(), next, put.getMailbox()));
         return Answer.newBuilder().setVersion(next.version()).build();

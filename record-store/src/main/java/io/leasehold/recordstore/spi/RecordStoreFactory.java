@@ -58,10 +58,30 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
     @Override
     public final WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         settings.requireOnly(settings());
-        return RecordStoreProvider.over(connected(settings), context)
-                .traits(traits)
-                .build();
+        RecordStore store = connected(settings);
+        try {
+            RecordStoreProvider.Builder builder =
+                    RecordStoreProvider.over(store, context).traits(traits);
+            configure(builder, traits, store, settings);
+            return builder.build();
+        } catch (RuntimeException e) {
+            store.close();
+            throw e;
+        }
     }
+
+    /**
+     * Changes the provider before it is built; by default in no way. For example, {@code builder.traits(declared.withdraw(capability, reason))} says
+     * that the store lacks the right to watch or to delete.
+     *
+     * @param declared what the constructor has declared
+     * @param store what {@link #connect} has returned
+     */
+    protected void configure(
+            RecordStoreProvider.Builder builder,
+            ProviderTraits declared,
+            RecordStore store,
+            ProviderSettings settings) {}
 
     private RecordStore connected(ProviderSettings settings) {
         try {
