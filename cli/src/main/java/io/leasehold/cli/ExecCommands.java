@@ -193,7 +193,7 @@ final class ExecCommands {
         }
 
         private LeaseSpec spec() {
-            LeaseSpec spec = LeaseSpec.of(key).ttl(ttl);
+            LeaseSpec spec = LeaseSpec.of(key).ttl(ttl).waitOutDeadHolder();
             return term.equals("latest") ? spec.latestTerm() : spec.term(Arguments.term(term));
         }
 

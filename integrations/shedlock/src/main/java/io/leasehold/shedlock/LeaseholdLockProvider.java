@@ -44,14 +44,16 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
     }
 
     /**
-     * Tries once, without waiting.
+     * Tries once. It waits only for a holder that seems to be dead, see {@link LeaseSpec#waitOutDeadHolder}.
      *
      * @throws LockException if the thread is interrupted
      * @throws io.leasehold.LeaseUnavailableException if the server does not answer
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
-        LeaseSpec spec = LeaseSpec.of(configuration.getName()).minimumHold(configuration.getLockAtLeastFor());
+        LeaseSpec spec = LeaseSpec.of(configuration.getName())
+                .minimumHold(configuration.getLockAtLeastFor())
+                .waitOutDeadHolder();
         try {
             return client.tryAcquire(spec).map(lease -> new LeaseLock(configuration, lease, scope.apply(lease)));
         } catch (InterruptedException e) {

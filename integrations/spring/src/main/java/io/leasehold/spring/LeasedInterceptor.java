@@ -112,7 +112,7 @@ final class LeasedInterceptor implements MethodInterceptor {
             spec = noting(firing.get(), method.firings().hold(firing.get()), spec);
         }
         try {
-            return Optional.of(client.get().acquire(spec, method.waitFor()));
+            return Optional.of(client.get().acquire(spec.waitOutDeadHolder(), method.waitFor()));
         } catch (LeaseHeldByOtherException e) {
             if (method.returnsNothing()) {
                 LOG.debug("'{}' does not run here: {}", key, e.getMessage());
