@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestMethodOrder(TckExtension.StoreFirst.class)
 @Tag("tck")
 public abstract class LeaseProviderTck
-        implements StoreRules, CoreRules, FencingRules, LifeRules, RaceRules, FaultRules, LimitRules {
+        implements StoreRules, CoreRules, FencingRules, LifeRules, RaceRules, ProgressRules, FaultRules, LimitRules {
 
     /** What the tests work with; a new one for each test. */
     Kit kit;

@@ -54,7 +54,7 @@ interface StoreRules {
         assertTrue(KitTime.real().passUntil(soon(kit), condition), "whether " + story + " within " + soon(kit));
     }
 
-    /** A client reads its own write at once, and no later read shows an older record. Writes of another client may be seen late. */
+    /** Every client reads a write as soon as it was answered. A cache or a replica that lags would let tokens fall. */
     @LeaseRule(id = "S1", side = STORE)
     @ShortRun
     default void s1_noReadIsOlderThanWhatTheStoreHasAnswered(Kit kit, String key) {
@@ -64,7 +64,6 @@ interface StoreRules {
                 .isEmpty();
         Version last = Version.ABSENT;
         for (int i = 1; i <= 20; i++) {
-            int written = i;
             KitStore writer = stores.get(i % 2);
             KitStore reader = stores.get((i + 1) % 2);
             last = writer.write(last, numbered(key, i));
@@ -75,15 +74,13 @@ interface StoreRules {
                     last,
                     own.version(),
                     "the version that a read gives, after the write returned %s".formatted(last.text()));
-            AtomicInteger seen = new AtomicInteger(i - 1); // the reader wrote that record itself
-            AtomicInteger looks = new AtomicInteger();
-            requireSoon(kit, "a client reads what another client wrote", () -> {
-                int now = reader.read(key).map(StoreRules::numberOf).orElse(0);
-                assertThat(now)
-                        .as("the number of the write that a client reads, after it has seen no. %s before", seen)
-                        .isGreaterThanOrEqualTo(seen.getAndSet(now));
-                return now == written && looks.incrementAndGet() >= 3;
-            });
+            for (int read = 0; read < 3; read++) {
+                assertEquals(
+                        i,
+                        reader.read(key).map(StoreRules::numberOf).orElse(0),
+                        "the number of the write that a client reads after another client's write no. " + i
+                                + " was answered. Reads must be linearizable");
+            }
         }
     }
 
@@ -126,6 +123,30 @@ interface StoreRules {
                 .isNotEmpty();
     }
 
+    /** No write that is reported as applied is missing. Some stores say so falsely once in hundreds of races. */
+    @LeaseRule(id = "S3", side = STORE)
+    default void s3_noSuccessIsFalse(Kit kit, String key) {
+        List<KitStore> stores = List.of(kit.store(), kit.store());
+        stores.get(0).write(Version.ABSENT, numbered(key, 0));
+        Set<Integer> confirmed = ConcurrentHashMap.newKeySet();
+        ConcurrentStart.run(IntStream.range(0, 8)
+                .mapToObj(i -> stores.get(i % 2))
+                .<Runnable>map(store -> () -> {
+                    for (int i = 0; i < 400; i++) {
+                        Stored before = store.find(key);
+                        int next = numberOf(before) + 1;
+                        assertFalse(
+                                store.isApplied(before.version(), numbered(key, next)) && !confirmed.add(next),
+                                "whether the store applied two writes that both count up to " + next);
+                    }
+                })
+                .toArray(Runnable[]::new));
+        assertThat(numberOf(stores.get(1).find(key)))
+                .as("a counter after %s confirmed writes", confirmed.size())
+                .isPositive()
+                .isGreaterThanOrEqualTo(confirmed.size());
+    }
+
     /** Each write gets a new version, even if it writes the same record again. Only the version tells an old write from a new one. */
     @LeaseRule(id = "S4", side = STORE)
     @ShortRun
@@ -158,6 +179,23 @@ interface StoreRules {
         assertThat(store.read(ended.key()))
                 .as("the record of a lease whose ttl has passed. No record may expire")
                 .isPresent();
+    }
+
+    /** No record expires by a setting of the server either, free or held. Longer limits cannot be seen in a test. */
+    @LeaseRule(id = "S5", side = STORE)
+    default void s5_noKindOfRecordExpires(Kit kit) {
+        KitStore store = kit.store();
+        LeaseRecord held = full(store, kit.key("held")).toBuilder()
+                .ttl(Duration.ofSeconds(1))
+                .expiresAt(Instant.EPOCH)
+                .build();
+        List<LeaseRecord> records = List.of(held, numbered(kit.key("free"), 1));
+        records.forEach(record -> store.write(Version.ABSENT, record));
+        KitTime.real().pass(Duration.ofSeconds(kit.times(2, 12)));
+        kit.pass(Duration.ofDays(kit.times(400, 0)));
+        records.forEach(record -> assertThat(store.read(record.key()))
+                .as("the record of '%s', long after it was written. No record may expire", record.key())
+                .isPresent());
     }
 
     /** Each key has its own record, and the record comes back unchanged, also if it is the largest. */
@@ -252,6 +290,33 @@ interface StoreRules {
                     numberOf(record),
                     "the number of the write that a watch tells with version " + version.text()));
         }
+    }
+
+    /** A client may wait for hundreds of keys. Its watches may not use up the streams or connections that its reads and writes need. */
+    @LeaseRule(id = "S8", side = STORE)
+    default void s8_manyWatchesHoldUpNoRequest(Kit kit) {
+        if (!kit.declares(Capability.PUSH_WATCH)) {
+            throw new Kit.NotDeclared("the store does not notify");
+        }
+        KitStore store = kit.store();
+        List<KitStore.Notifications> told =
+                Stream.generate(KitStore.Notifications::new).limit(300).toList();
+        List<Watch> watches = IntStream.range(0, told.size())
+                .mapToObj(i -> store.watch(kit.key("watched/" + i), told.get(i)))
+                .toList();
+        requireSoon(
+                kit,
+                "each of 300 watches tells of its beginning",
+                () -> told.stream().allMatch(each -> each.count.get() > 0));
+        for (int i = 0; i < told.size(); i += 23) {
+            AtomicInteger count = told.get(i).count;
+            int before = count.get();
+            String key = kit.key("watched/" + i);
+            store.write(Version.ABSENT, numbered(key, i));
+            assertEquals(i, numberOf(store.find(key)), "the number of the write that a client with 300 watches reads");
+            requireSoon(kit, "watch no. " + i + " of 300 tells of a write", () -> count.get() > before);
+        }
+        watches.forEach(Watch::close);
     }
 
     /** The store lists all keys that begin with a prefix, and no others. There are more keys than most servers list at once. */
