@@ -77,7 +77,8 @@ final class ExecCommands {
     static final class ExecCommand extends LeasedCommand {
 
         @Option(names = "--wait", paramLabel = "TIME", defaultValue = "1m", description = """
-                How long to wait for KEY. 0 tries once; forever never gives up. Default: ${DEFAULT-VALUE}.""")
+                How long to wait for KEY. 0 tries once; forever never gives up. If the holder has died, \
+                leasehold stays for up to one more ttl and takes over. Default: ${DEFAULT-VALUE}.""")
         private Duration timeout = Arguments.FOREVER;
 
         @Override

@@ -46,6 +46,7 @@ final class Progress {
     private double blockedAt = NEVER;
 
     private double reservedAt = NEVER;
+    private double queueWasFullAt = NEVER;
 
     private static final class Wait {
         final double since;
@@ -171,6 +172,9 @@ final class Progress {
     /** Notes whether something that a fault has left in this record closes the key now. */
     void look(LeaseRecord record) {
         Optional<LeaseId> id = record.leaseId();
+        if (LeaseRules.missedTurnsForPlace(record) > 0) {
+            queueWasFullAt = now();
+        }
         if (record.reservedFor().isPresent()) {
             reservedAt = now();
         }
@@ -243,7 +247,10 @@ final class Progress {
         if (faultAt() + 0.35 * scenario.expiry() + 1 >= usedUntil) {
             return hold + 0.3 * scenario.expiry() + 1;
         }
-        return hold + (scenario.notifies == Scenario.Notifies.NOBODY ? 0.14 * Math.max(4, scenario.expiry()) : 0);
+        if (scenario.notifies == Scenario.Notifies.NOBODY) {
+            return hold + 0.14 * Math.max(4, scenario.expiry());
+        }
+        return hold + (queueWasFullAt > usedUntil - scenario.expiry() / 4 - 1 ? 1 : 0);
     }
 
     private void require(Check check, double idle, double bound) {
