@@ -18,8 +18,9 @@ build_release() {
 # Fails if $1 is no step.
 programs_of() {
   case $1 in
-  build | simulation | capacity | upgrade | provider-local | provider-zookeeper | provider-dynamodb) ;;
+  build | simulation | capacity | provider-local | provider-zookeeper | provider-dynamodb) ;;
   scripts) echo shellcheck ;;
+  upgrade) echo redis-server ;;
   provider-etcd) [ -n "${LEASEHOLD_ETCD_URI:-}" ] || echo etcd kill ;;
   # gcc builds the libraries that step a server's clock and break its disk.
   provider-redis) [ -n "${LEASEHOLD_REDIS_URI:-}" ] || echo redis-server gcc kill ;;

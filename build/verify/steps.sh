@@ -49,7 +49,7 @@ step_slow() {
 }
 
 step_simulation() {
-  maven_test -pl tests/core -am -Dtest=SimulationTest -Dleasehold.seeds=5000 -Dtest.timeout=60m
+  maven_test -pl tests/core -am -Dtest=SimulationTest -DexcludedGroups=upgrade -Dleasehold.seeds=5000 -Dtest.timeout=60m
 }
 
 step_capacity() {
@@ -69,7 +69,7 @@ step_upgrade() {
   local commit=${last_release:?}
   local previous=${root:?}/target/releases/${commit:0:8}
   build_release "$commit" "$previous"
-  maven_test -pl cli -am -Dtest=RaftUpgradeTest "-Dleasehold.previous=$(sed -n 2p "$previous/.leasehold-build/current")"
+  maven_test -pl cli,tests/core -am '-Dtest=RaftUpgradeTest,MixedClientsTest,SimulationTest#*Release*' "-Dleasehold.previous=$(sed -n 2p "$previous/.leasehold-build/current")"
 }
 
 step_package() {

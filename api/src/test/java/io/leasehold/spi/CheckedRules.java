@@ -153,7 +153,11 @@ final class CheckedRules {
 
     private static boolean isReclaim(KeyHistory key, AcquireRequest request) {
         Optional<HolderId> holder = key.record().holder();
-        return request.reclaim() == Reclaim.OWN_HOLDER && holder.equals(Optional.of(request.holder()));
+        boolean isRevoked = key.record()
+                .revoked()
+                .map(act -> act.leaseId())
+                .equals(key.record().leaseId());
+        return request.reclaim() == Reclaim.OWN_HOLDER && holder.equals(Optional.of(request.holder())) && !isRevoked;
     }
 
     private KeyHistory granted(

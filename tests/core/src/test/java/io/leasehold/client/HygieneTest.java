@@ -50,7 +50,8 @@ class HygieneTest {
         Lease held = client.acquire("a");
         CompletableFuture<Lease> waiting = other.acquireAsync("a", Duration.ofHours(1));
         other.watch("a", record -> {});
-        Awaitility.await().until(() -> provider.openWatches() == 2);
+        // the reader's, and those of the first waiter: its mailbox and the holder's heartbeats
+        Awaitility.await().until(() -> provider.openWatches() == 3);
         assertThat(engineThreads()).anyMatch(thread -> !before.contains(thread));
         other.close();
         client.close();

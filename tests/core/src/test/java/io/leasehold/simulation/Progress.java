@@ -9,6 +9,7 @@ import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.LeaseRules;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

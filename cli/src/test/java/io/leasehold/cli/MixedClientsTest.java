@@ -1,0 +1,96 @@
+package io.leasehold.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
+import io.leasehold.tck.ServerProcess;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients of the last release and of this commit take turns on one key of a real Redis. {@code ./verify release upgrade} names that release's class path. */
+@Tag("upgrade")
+@Tag("slow")
+class MixedClientsTest {
+
+    private static final int TURNS = 300;
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    @TempDir
+    private Path directory;
+
+    /** Runs on either class path. It notes the beginning and the end of each turn in a file, with no lock but the lease. */
+    static final class Worker {
+        public static void main(String[] arguments) throws Exception {
+            Path log = Path.of(arguments[1]);
+            try (LeaseClient client = LeaseClient.builder()
+                    .uri(arguments[0])
+                    .shareHeartbeatsFrom(1)
+                    .open()) {
+                LeaseSpec spec = LeaseSpec.of("turns").ttl(Duration.ofSeconds(5));
+                for (int turn = 1; turn <= TURNS; turn++) {
+                    try (Lease lease = client.acquire(spec, PATIENCE)) {
+                        String line = lease.token().generation() + "\n";
+                        Files.writeString(log, line, StandardOpenOption.APPEND);
+                        Thread.sleep(turn == TURNS / 2 ? 6_000 : 1); // once for so long that a session keeps the lease
+                        Files.writeString(log, line, StandardOpenOption.APPEND);
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    void noTwoHoldTheKeyAndTokensGrow() throws Exception {
+        String previous = System.getProperty("leasehold.previous", "");
+        assertThat(previous).as("system property leasehold.previous").isNotEmpty();
+        String older =
+                previous + File.pathSeparator + Path.of("target/test-classes").toAbsolutePath();
+        String today = System.getProperty("java.class.path");
+        int port = ServerProcess.freePort();
+        List<String> server = List.of("redis-server", "--port", "" + port, "--bind", "127.0.0.1", "--save", "");
+        Path log = Files.createFile(directory.resolve("turns"));
+        List<Process> workers = new ArrayList<>();
+        try (ServerProcess redis = ServerProcess.builder("redis", directory, server)
+                .ready(ServerProcess.Readiness.port(port), PATIENCE)
+                .start()) {
+            String java =
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString();
+            for (String classPath : List.of(older, today, older, today)) {
+                workers.add(new ProcessBuilder(
+                                java,
+                                "-cp",
+                                classPath,
+                                Worker.class.getName(),
+                                "redis://127.0.0.1:" + port,
+                                log.toString())
+                        .redirectErrorStream(true)
+                        .redirectOutput(
+                                directory.resolve("worker-" + workers.size()).toFile())
+                        .start());
+            }
+            Awaitility.await().atMost(PATIENCE).until(() -> workers.stream().noneMatch(Process::isAlive));
+            for (int i = 0; i < workers.size(); i++) {
+                assertThat(workers.get(i).exitValue())
+                        .as("%s%n%s", Files.readString(directory.resolve("worker-" + i)), redis.logTail())
+                        .isZero();
+            }
+        } finally {
+            workers.forEach(Process::destroyForcibly);
+        }
+        List<Long> tokens = Files.readAllLines(log).stream().map(Long::valueOf).toList();
+        assertThat(tokens).hasSize(2 * TURNS * workers.size()).isSorted();
+        assertThat(Set.copyOf(tokens)).hasSize(TURNS * workers.size());
+    }
+}
