@@ -57,7 +57,8 @@ public interface Lease extends AutoCloseable {
 
     /**
      * Gives the lease up. {@link #isHeld()} is false before the request is sent (rule 7.1); no heartbeat leaves afterwards
-     * (rule 6.3). May be repeated, also after an exception: then it asks again. A lease that was lost is not an error. Ends
+     * (rule 6.3). May be repeated, also after an exception: then it asks again. A lease that was lost is not an error: release
+     * it when its work has ended, or others wait for its ttl. Ends
      * within five seconds, whatever the ttl (rule 7.3).
      *
      * @throws InterruptedException if the thread is interrupted; the lease is over here and the release goes on in the background
