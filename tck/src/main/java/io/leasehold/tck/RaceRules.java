@@ -244,7 +244,10 @@ interface RaceRules {
         Lease lease = clients.get(0).lease(key);
         for (int i = 1; i <= kit.times(100, 20); i++) {
             CompletableFuture<Lease> next = clients.get(i % 2).waitFor(key);
-            kit.pass(kit.ttl(0.1));
+            kit.pass(kit.ttl(
+                    i <= 4
+                            ? 0.5 + 0.15 * i
+                            : 0.1)); // a short wait may end by a poll, which hides a missing notification
             assertFalse(next.isDone(), "a wait for a key that is held");
             KitClient.release(lease);
             kit.awaitWakeUp("the grant to the waiter after the release, no. " + i, kit.wakeUpBound(), next::isDone);

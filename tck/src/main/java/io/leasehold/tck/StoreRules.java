@@ -295,8 +295,8 @@ interface StoreRules {
     /** A client may wait for hundreds of keys. Its watches may not use up the streams or connections that its reads and writes need. */
     @LeaseRule(id = "S8", side = STORE)
     default void s8_manyWatchesHoldUpNoRequest(Kit kit) {
-        if (!kit.declares(Capability.PUSH_WATCH)) {
-            throw new Kit.NotDeclared("the store does not notify");
+        if (kit.traits().withdrawn().containsKey(Capability.PUSH_WATCH)) {
+            throw new Kit.NotDeclared("the live server does not notify");
         }
         KitStore store = kit.store();
         List<KitStore.Notifications> told =
@@ -304,6 +304,9 @@ interface StoreRules {
         List<Watch> watches = IntStream.range(0, told.size())
                 .mapToObj(i -> store.watch(kit.key("watched/" + i), told.get(i)))
                 .toList();
+        if (watches.contains(Watch.NONE)) {
+            throw new Kit.NotDeclared("the store does not notify");
+        }
         requireSoon(
                 kit,
                 "each of 300 watches tells of its beginning",

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -58,6 +59,56 @@ enum BrokenStore {
                 public Optional<Stored> read(String key, Duration timeout) throws Exception {
                     boolean asksReplica = reads.incrementAndGet() % 3 == 0 && replica.containsKey(key);
                     return asksReplica ? Optional.ofNullable(replica.get(key)) : super.read(key, timeout);
+                }
+            };
+        }
+    },
+    SHOWS_THE_WRITES_OF_OTHERS_ONE_READ_LATE("S1", "Reads must be linearizable") {
+        @Override
+        MemoryStore open(Server server, LeaseClock clock) {
+            return new MemoryStore(server, clock) {
+                private final Map<String, Optional<Stored>> cache = new ConcurrentHashMap<>();
+
+                @Override
+                Version put(String key, LeaseRecord record) {
+                    Version written = super.put(key, record);
+                    cache.put(key, find(key));
+                    return written;
+                }
+
+                @Override
+                public Optional<Stored> read(String key, Duration timeout) throws Exception {
+                    Optional<Stored> now = super.read(key, timeout);
+                    return Objects.requireNonNullElse(cache.put(key, now), now);
+                }
+            };
+        }
+    },
+    RARELY_REPORTS_A_WRITE_THAT_IT_DROPS("S3", "two writes that both count up to") {
+        @Override
+        MemoryStore open(Server server, LeaseClock clock) {
+            return new MemoryStore(server, clock) {
+                private final AtomicInteger writes = new AtomicInteger();
+
+                @Override
+                public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
+                        throws Exception {
+                    return writes.incrementAndGet() % 1_200 == 0
+                            ? Written.as(expected)
+                            : super.compareAndSet(key, expected, record, timeout);
+                }
+            };
+        }
+    },
+    HAS_A_HUNDRED_STREAMS("S8", "each of 300 watches") {
+        @Override
+        MemoryStore open(Server server, LeaseClock clock) {
+            return new MemoryStore(server, clock) {
+                private final AtomicInteger streams = new AtomicInteger();
+
+                @Override
+                public Watch watch(String key, Changes changes) {
+                    return streams.incrementAndGet() > 100 ? () -> {} : super.watch(key, changes);
                 }
             };
         }
