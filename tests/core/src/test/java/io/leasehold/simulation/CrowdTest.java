@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Lease;
 import io.leasehold.simulation.Scenario.Notifies;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -28,11 +31,15 @@ class CrowdTest {
         "MAILBOX_WITH_HINTS, 2", "MAILBOX_WITH_HINTS, 16", "MAILBOX_WITH_HINTS, 64", "MAILBOX_WITH_HINTS, 200"
     })
     void r9_5_aHandOverTakesFewerThanTenRequestsAndEverybodyIsServed(Notifies notifies, int clients) {
+        assertThat(takeTurns(notifies, clients, Builds.TODAY).failures).isEmpty();
+    }
+
+    private static World takeTurns(Notifies notifies, int clients, ClientCode code) {
         Scenario scenario = new Scenario();
         scenario.notifies = notifies;
         scenario.refusalsShowRecord = notifies == Notifies.MAILBOX;
         scenario.clients = clients;
-        World world = World.of(scenario);
+        World world = World.of(scenario, code);
         world.play(() -> {
             world.startApplications();
             runUntil(world, 150 + clients);
@@ -45,41 +52,60 @@ class CrowdTest {
             assertThat(each).as("requests for a hand-over").isLessThan(10);
             assertThat(world.applications).allMatch(application -> application.grants > 0);
         });
-        assertThat(world.failures).isEmpty();
+        return world;
     }
 
     @ParameterizedTest
     @CsvSource({"2, 1", "4, 2", "16, 3"})
     void r9_5_waitersThatTimeOutBetweenTwoPollsUseTheKey(int clients, double timeout) {
+        assertThat(timeOutBetweenPolls(clients, timeout, Builds.TODAY).failures).isEmpty();
+    }
+
+    private static World timeOutBetweenPolls(int clients, double timeout, ClientCode code) {
         Scenario scenario = new Scenario();
         scenario.notifies = Notifies.NOBODY;
         scenario.pollInterval = 1;
         scenario.clients = clients;
         scenario.timeouts = List.of(timeout);
         scenario.work = 0.05;
-        World world = World.of(scenario);
+        World world = World.of(scenario, code);
         world.play(() -> {
             world.startApplications();
             world.time.pass(60);
+            assertThat(world.counted("grants")).isGreaterThan(50);
         });
-        assertThat(world.failures).isEmpty();
-        assertThat(world.counted("grants")).isGreaterThan(50);
+        return world;
     }
 
     @Test
     void r6_1_impatientWaitersDoNotOustADistantHolder() {
+        assertThat(crowdDistantHolder(Builds.TODAY).failures).doesNotContainKeys(Check.THROWN, Check.LOSS);
+    }
+
+    private static World crowdDistantHolder(ClientCode code) {
         Scenario scenario = new Scenario();
         scenario.clients = 30;
         scenario.timeouts = List.of(0.25);
-        World world = World.of(scenario);
+        World world = World.of(scenario, code);
         world.play(() -> {
-            Node far = new Node(world, new Machine(world.time, "far", 0.02, 1, 0), builder -> builder);
+            Node far = new Node(world, new Machine(world.time, "far", 0.1, 1, 0), builder -> builder);
             CompletableFuture<Lease> lease = far.client.acquireAsync(World.KEY, Duration.ofSeconds(1));
             world.time.pass(1);
             world.startApplications();
             world.time.pass(40);
             assertThat(lease.join().isHeld()).isTrue();
         });
-        assertThat(world.failures).doesNotContainKeys(Check.THROWN, Check.LOSS);
+        return world;
+    }
+
+    /** Random seeds have such crowds too seldom, so these mutants meet them here. */
+    @Test
+    void r15_1_theMutantsOfTheQueueAreCaught(@TempDir Path directory) throws IOException {
+        assertThat(takeTurns(Notifies.MAILBOX, 64, Mutant.RELEASER_RETAKES_ITS_PLACE.load(directory)).failures)
+                .containsKey(Check.OVERTAKEN);
+        assertThat(crowdDistantHolder(Mutant.EVERY_CALLER_GETS_A_PLACE.load(directory)).failures)
+                .containsKey(Check.LOSS);
+        assertThat(timeOutBetweenPolls(2, 1, Mutant.NO_POLL_AT_THE_TIMEOUT.load(directory)).failures)
+                .containsKey(Check.IDLE);
     }
 }

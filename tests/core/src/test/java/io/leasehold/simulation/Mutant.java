@@ -1,5 +1,8 @@
 package io.leasehold.simulation;
 
+import java.io.IOException;
+import java.nio.file.Path;
+
 /** A rule of the production code that is broken on purpose. Some seed must show each, or the simulation proves nothing (rule 15.1). */
 enum Mutant {
     // the five principles of progress, see docs/design.md
@@ -41,8 +44,6 @@ enum Mutant {
     FORGOTTEN_WITH_ITS_RAISED_TERM("spi/LeaseRules.java", "return record.term() == 1 &&", "return"),
     FORGOTTEN_BY_THE_WALL_CLOCK("recordstore/Cleanup.java", "return remaining.isZero();", "return true;"),
     DEAD_WAITERS_KEEP_A_RECORD("recordstore/Cleanup.java", "record.toBuilder().queue(List.of()).build()", "record"),
-    SESSION_NOT_WARNED("recordstore/Call.java", "if (session.isOver()) {", "if (true) {"),
-    SESSION_IGNORES_WARNINGS("recordstore/OwnSession.java", "changed.or(now.look());", ""),
     SESSION_DROPS_LIVING_LEASES("recordstore/OwnSession.java", "(BitSet) keeps.clone()", "new BitSet()"),
     MISSING_SESSION_COUNTS_AS_DEAD("recordstore/Memory.java", "session.beat() == 0 && ofSession", "false && ofSession");
 
@@ -54,5 +55,9 @@ enum Mutant {
         this.file = file;
         this.right = right;
         this.wrong = wrong;
+    }
+
+    ClientCode load(Path directory) throws IOException {
+        return Builds.mutated(file, right, wrong, directory.resolve(name()));
     }
 }

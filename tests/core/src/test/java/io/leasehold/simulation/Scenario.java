@@ -63,6 +63,9 @@ final class Scenario {
         scenario.chooseStore(chance);
         scenario.chooseApplications(chance);
         scenario.chooseFaults(chance);
+        if (chance.of(0.25)) {
+            scenario.chooseStorms(chance);
+        }
         return scenario;
     }
 
@@ -104,6 +107,18 @@ final class Scenario {
         if (clients <= 8 && chance.of(0.6)) {
             faults.add(Fault.STORM);
         }
+    }
+
+    /** Few clients, long leases and storms only: most faults of safety need those, and such a world is soon played. */
+    private void chooseStorms(Chance chance) {
+        clients = (int) chance.among(2, 3);
+        work = ttl * chance.among(0.3, 1, 2);
+        pause = ttl * chance.among(0.02, 0.02, 1);
+        lockDelay = 0;
+        otherLeases = 0;
+        hasOperator = true;
+        clockDrift = chance.among(0.08, 1.0 / 9);
+        faults = List.of(Fault.DELETE_SESSIONS, Fault.STORM, Fault.STORM, Fault.STORM);
     }
 
     /** How long a key stays closed after the last heartbeat. */

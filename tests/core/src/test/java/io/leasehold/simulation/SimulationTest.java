@@ -6,13 +6,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Plays many seeded worlds. docs/testing.md says what they check, and how to replay one. */
 class SimulationTest {
@@ -79,11 +82,19 @@ class SimulationTest {
                 .contains(mutant.wrong);
     }
 
+    /** The others meet their schedules in {@link CrowdTest} and {@link RareSchedulesTest}. */
+    static Set<Mutant> caughtBySeeds() {
+        Set<Mutant> mutants = EnumSet.complementOf(EnumSet.of(
+                Mutant.RELEASER_RETAKES_ITS_PLACE, Mutant.EVERY_CALLER_GETS_A_PLACE, Mutant.NO_POLL_AT_THE_TIMEOUT));
+        mutants.removeAll(RareSchedulesTest.mutants());
+        return mutants;
+    }
+
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("caughtBySeeds")
     @Tag("slow")
     void r15_1_eachMutantIsCaught(Mutant mutant, @TempDir Path directory) throws IOException {
-        ClientCode code = Builds.mutated(mutant.file, mutant.right, mutant.wrong, directory);
+        ClientCode code = mutant.load(directory);
         Seeds seeds = Seeds.playUntil(1, MUTANT_SEEDS, List.of(code), world -> !world.failures.isEmpty());
         assertThat(seeds.failed).as("seeds that catch %s", mutant).isNotEmpty();
         System.out.printf("%s: seed %d, %s%n", mutant, seeds.failed.firstKey(), seeds.failuresByCheck.keySet());

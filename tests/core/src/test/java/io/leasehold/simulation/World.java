@@ -63,7 +63,11 @@ final class World {
 
     /** A world of today's code for a directed test. */
     static World of(Scenario scenario) {
-        return new World(scenario, new Chance(1), List.of(Builds.TODAY));
+        return of(scenario, Builds.TODAY);
+    }
+
+    static World of(Scenario scenario, ClientCode code) {
+        return new World(scenario, new Chance(1), List.of(code));
     }
 
     World tracedTo(Consumer<String> lines) {
