@@ -100,7 +100,7 @@ class RareSchedulesTest {
             }
             return delays;
         });
-        world.time.pass(1);
+        world.time.pass(0.3 * TTL);
         CompletableFuture<Lease> next = use(world, world.node("second"));
         world.time.pass(2 * TTL);
         assertThat(List.of(held, next)).allMatch(CompletableFuture::isDone);
