@@ -29,6 +29,8 @@ final class Safety {
     private final Map<String, Set<LeaseId>> granted = new HashMap<>();
     private final Set<String> deletedByHand = new HashSet<>();
 
+    private double wentBackAt = -Scenario.FOREVER;
+
     /** A lease whose work has not ended. */
     private final class Hold {
         final Node node;
@@ -87,7 +89,10 @@ final class Safety {
             holds.remove(released.fence().leaseId());
         } else if (event instanceof LeaseEvent.ReleaseAnswered answer
                 && List.of("released", "not held").contains(answer.outcome())) {
-            givenUp.add(answer.leaseId());
+            // a failover may have lost a release whose answer was still under way, or waited in a suspend
+            if (world.time.now() > wentBackAt + (Network.LONGEST_DELAY + 2) * world.scenario.ttl) {
+                givenUp.add(answer.leaseId());
+            }
         }
     }
 
@@ -169,6 +174,7 @@ final class Safety {
         granted.getOrDefault(key, Set.of()).stream()
                 .filter(id -> !names(now, id))
                 .forEach(waived::add);
+        wentBackAt = world.time.now();
         givenUp.clear();
         revocations.clear();
     }
