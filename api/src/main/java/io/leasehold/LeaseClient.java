@@ -201,7 +201,7 @@ public interface LeaseClient extends AutoCloseable {
 
         /**
          * Opens a provider over a driver that the application has already, for example
-         * {@code provider(RedisProviderBuilder.on(redis, uri)::open)}. The client closes the provider.
+         * {@code provider(RedisLeases.using(redis, uri))}. The client closes the provider.
          */
         Builder provider(ProviderOpener opener);
 

@@ -18,6 +18,13 @@ public interface ProviderContext {
      */
     void withdrawn(Capability capability, String reason);
 
+    /** {@return a context on the machine's clock; nobody needs to close its scheduler, whose thread ends when it is idle} */
+    static ProviderContext system() {
+        return of(
+                LeaseClock.system(),
+                new SystemLeaseClock.ThreadLeaseScheduler("leasehold-provider-timer").endingWhenIdle());
+    }
+
     /** A context that reports withdrawals to nobody but the log. The scheduler is bound to the clock. */
     static ProviderContext of(LeaseClock clock, LeaseScheduler scheduler) {
         return new ProviderContext() {

@@ -2,7 +2,7 @@ package io.leasehold;
 
 /**
  * Opens a provider when a client asks for it. The builders of providers that run over an application's own driver are such:
- * {@code RedisProviderBuilder.on(redis, uri)::open}.
+ * {@code RedisLeases.using(redis, uri)}.
  */
 @FunctionalInterface
 public interface ProviderOpener {

@@ -326,10 +326,7 @@ public final class ProviderSettings {
         }
 
         private static Duration parseDuration(String text) {
-            boolean isMillis = text.matches("[0-9]{1,15}(\\.[0-9]{1,6})?ms");
-            String iso = isMillis ? text.replace("ms", "S") : text.toUpperCase(Locale.ROOT);
-            Duration parsed =
-                    Duration.parse(text.startsWith("P") ? text : "PT" + iso).dividedBy(isMillis ? 1_000 : 1);
+            Duration parsed = Durations.parse(text);
             if (parsed.compareTo(Duration.ZERO) <= 0 || parsed.compareTo(LONGEST) > 0) {
                 throw new IllegalArgumentException();
             }

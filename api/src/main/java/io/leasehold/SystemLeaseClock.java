@@ -99,6 +99,13 @@ final class SystemLeaseClock implements LeaseClock {
             executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         }
 
+        /** For a scheduler that nobody closes. */
+        ThreadLeaseScheduler endingWhenIdle() {
+            executor.setKeepAliveTime(1, TimeUnit.SECONDS);
+            executor.allowCoreThreadTimeOut(true);
+            return this;
+        }
+
         @Override
         public Timer schedule(Runnable task, Duration delay) {
             try {

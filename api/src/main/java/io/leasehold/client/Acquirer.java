@@ -6,13 +6,13 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseEvent.Refused.Outcome;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseFencedException;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.client.ValidityClock.Start;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
@@ -23,6 +23,7 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,21 +49,40 @@ final class Acquirer {
     /** A turn may have used up this part of its ttl before the application gets it. */
     private static final int SOON_PART_OF_TTL = 50;
 
-    private final Engine engine;
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final ValidityClock clock;
+    private final OpenCalls calls;
+    private final Supplier<LeaseId> leaseIds;
+    private final HeldLeases leases;
+    private final Releaser releaser;
     private final KeyCache keys = new KeyCache();
 
-    Acquirer(Engine engine) {
-        this.engine = engine;
+    Acquirer(
+            ProviderConnection provider,
+            ClientThreads threads,
+            ValidityClock clock,
+            OpenCalls calls,
+            Supplier<LeaseId> leaseIds,
+            HeldLeases leases,
+            Releaser releaser) {
+        this.provider = provider;
+        this.threads = threads;
+        this.clock = clock;
+        this.calls = calls;
+        this.leaseIds = leaseIds;
+        this.leases = leases;
+        this.releaser = releaser;
     }
 
     /** Tries once for a caller that does not wait. Null if somebody else has the key. */
     @Nullable
     HeldLease tryNow(PendingAcquire caller) throws InterruptedException {
-        return engine.call(() -> tryFor(caller, false));
+        return calls.run(() -> tryFor(caller, false));
     }
 
     private @Nullable HeldLease tryFor(PendingAcquire caller, boolean waits) throws InterruptedException {
-        engine.requireNotClosed(); // again, now that close() waits for this call
+        calls.requireNotClosed(); // again, now that close() waits for this call
         String key = caller.spec.key();
         Reclaim reclaim = Reclaim.NEVER;
         LeaseRecord changed = null;
@@ -72,7 +92,7 @@ final class Acquirer {
             try {
                 AcquireResult result = send(attempt);
                 if (result instanceof AcquireResult.Granted turn && isUnconfirmed(turn)) {
-                    attempt = attempt.confirming(engine.clock.start());
+                    attempt = attempt.confirming(clock.start());
                     result = send(attempt);
                 }
                 if (result instanceof AcquireResult.Granted granted) {
@@ -159,7 +179,7 @@ final class Acquirer {
         }
         AcquireRequest request = new AcquireRequest(
                 spec.key(),
-                engine.newLeaseId(),
+                leaseIds.get(),
                 keys.seen(spec.key()).generation(),
                 caller.holder,
                 caller.timing.publishedTtl(),
@@ -169,9 +189,8 @@ final class Acquirer {
                 queues && !caller.waitsOutHolder() ? Turn.JOIN : Turn.NONE,
                 queues ? caller.patience() : Patience.ENDLESS);
         keys.attemptBegins(request.leaseId());
-        Start start = engine.clock.start();
-        engine.threads.emit(
-                () -> new LeaseEvent.AttemptSent(request.key(), request.leaseId(), request.term(), start.nano()));
+        Start start = clock.start();
+        threads.emit(() -> new LeaseEvent.AttemptSent(request.key(), request.leaseId(), request.term(), start.nano()));
         return new Attempt(caller, request, start);
     }
 
@@ -179,16 +198,16 @@ final class Acquirer {
     private Attempt askAgain(Attempt inQueue) {
         Timing timing = inQueue.caller.timing;
         ValidityWindow window = ValidityWindow.of(inQueue.joined, timing, timing.publishedTtl());
-        long used = window.length() - engine.clock.remaining(window);
+        long used = window.length() - clock.remaining(window);
         boolean isSoon = used < timing.ttl().toNanos() / SOON_PART_OF_TTL;
-        return isSoon ? inQueue.awaiting() : inQueue.confirming(engine.clock.start());
+        return isSoon ? inQueue.awaiting() : inQueue.confirming(clock.start());
     }
 
     private AcquireResult send(Attempt attempt) throws InterruptedException {
         while (true) {
-            long sentAt = engine.clock.nanoTime();
+            long sentAt = clock.nanoTime();
             try {
-                AcquireResult result = engine.provider.acquire(attempt.request, attempt.caller.requestTimeout());
+                AcquireResult result = provider.acquire(attempt.request, attempt.caller.requestTimeout());
                 boolean waits = result instanceof HeldByOther held
                         && attempt.placeIn(held.record()).isPresent();
                 if (attempt.mayHaveHappened && !waits && !(result instanceof AcquireResult.Granted)) {
@@ -218,8 +237,8 @@ final class Acquirer {
         Timing timing = attempt.caller.timing;
         ValidityWindow window = ValidityWindow.of(attempt.start, timing, timing.publishedTtl());
         long left = attempt.caller.timeLeft();
-        boolean isSlow = timing.isSlow(engine.clock.nanoTime() - sentAt);
-        if (!isSlow && attempt.sends < SENDS && left > 0 && engine.clock.covers(window)) {
+        boolean isSlow = timing.isSlow(clock.nanoTime() - sentAt);
+        if (!isSlow && attempt.sends < SENDS && left > 0 && clock.covers(window)) {
             return;
         }
         String what = "acquire of '" + attempt.request.key() + "' got no answer and ";
@@ -230,7 +249,7 @@ final class Acquirer {
         }
         attempt.isGivenUp = true;
         try {
-            engine.releaser.releaseNow(new ReleaseRequest(attempt.request.key(), attempt.request.leaseId()), timing);
+            releaser.releaseNow(new ReleaseRequest(attempt.request.key(), attempt.request.leaseId()), timing);
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             e.addSuppressed(cause);
             throw new LeaseOutcomeUnknownException(what + "could not be given up" + otherwise, e);
@@ -240,13 +259,13 @@ final class Acquirer {
 
     private void giveUp(Attempt attempt) {
         attempt.isGivenUp = true;
-        engine.releaser.giveUp(attempt.request.key(), attempt.request.leaseId(), attempt.caller.timing);
+        releaser.giveUp(attempt.request.key(), attempt.request.leaseId(), attempt.caller.timing);
     }
 
     private HeldLease accept(Attempt attempt, AcquireResult.Granted granted) {
         LeaseGuard guard = granted.guard();
         ValidityWindow window = ValidityWindow.of(attempt.start, attempt.caller.timing, granted.lasts());
-        if (!engine.clock.covers(window)) {
+        if (!clock.covers(window)) {
             refused(attempt, Outcome.TOO_LATE, guard.token().toString());
             giveUp(attempt);
             throw new LeaseUnavailableException(
@@ -262,18 +281,18 @@ final class Acquirer {
                     guard.token() + ", so the back end lost its memory",
                     "one above " + highest + ", which was seen before: raise the term");
         }
-        return engine.granted(attempt.caller, guard, window);
+        return leases.granted(attempt.caller, guard, window);
     }
 
     private void refused(Attempt attempt, Outcome outcome, String detail) {
-        engine.threads.emit(() -> new LeaseEvent.Refused(
-                attempt.request.key(), attempt.request.leaseId(), outcome, detail, engine.clock.nanoTime()));
+        threads.emit(() -> new LeaseEvent.Refused(
+                attempt.request.key(), attempt.request.leaseId(), outcome, detail, clock.nanoTime()));
     }
 
     /** As {@link #tryNow}, for a caller that waits: takes a place in the queue of the record, and later the turn that comes to it. */
     @Nullable
     HeldLease tryInQueue(PendingAcquire caller) throws InterruptedException {
-        return engine.call(() -> {
+        return calls.run(() -> {
             try {
                 return tryFor(caller, true);
             } finally {

@@ -5,6 +5,7 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.Watch;
+import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -77,11 +78,7 @@ final class ClientThreads implements AutoCloseable {
                 IDLE.toMillis(),
                 TimeUnit.MILLISECONDS,
                 waiting,
-                task -> {
-                    Thread thread = new Thread(task, prefix + count.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                },
+                task -> DaemonThreads.of(prefix + count.incrementAndGet(), task),
                 (task, pool) -> {
                     waiting.add(task);
                     boolean nobodyTakesIt = pool.isShutdown() || pool.getPoolSize() == 0;

@@ -163,9 +163,9 @@ public final class EngineBuilder implements LeaseClient.Builder {
 
     @Override
     public EngineBuilder retention(Duration value) {
-        if (value.compareTo(Housekeeping.SHORTEST_RETENTION) < 0) {
+        if (value.compareTo(CleanupSchedule.SHORTEST_RETENTION) < 0) {
             throw new IllegalArgumentException("retention is " + Durations.text(value) + "; the least is "
-                    + Durations.text(Housekeeping.SHORTEST_RETENTION));
+                    + Durations.text(CleanupSchedule.SHORTEST_RETENTION));
         }
         retention = once("retention", retention, value);
         return this;

@@ -5,22 +5,16 @@ import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.Lease.LeaseState;
-import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
-import java.lang.StackWalker.StackFrame;
-import java.lang.ref.PhantomReference;
 import java.lang.ref.Reference;
-import java.lang.ref.ReferenceQueue;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,8 +22,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One lease that this client was granted. It is held until its {@link ValidityWindow} is over, and each confirmed heartbeat moves the window on.
@@ -84,8 +76,7 @@ final class HeldLease {
     private @Nullable CompletableFuture<LossReason> ended;
 
     /** Java tells of a dropped handle only while somebody refers to this. The client refers to each lease that it holds, and so to this. */
-    @SuppressWarnings("UnusedVariable")
-    private LeakDetector.@Nullable Tracked tracked;
+    LeakDetector.@Nullable Tracked tracked;
 
     /** The thread that ends the lease calls {@code onEnd}, once, after the phase has changed. */
     HeldLease(
@@ -108,6 +99,10 @@ final class HeldLease {
 
     boolean isHeld() {
         return remainingNanos() > 0;
+    }
+
+    void expireIfDue() {
+        long unused = remainingNanos();
     }
 
     Duration remaining() {
@@ -291,74 +286,6 @@ final class HeldLease {
         @Override
         public String toString() {
             return "Lease[" + lease.fence + ", " + lease.state() + "]";
-        }
-    }
-
-    /** Notices leases whose handle the application dropped without releasing it, and logs where they were acquired (rule 12.3). */
-    static final class LeakDetector {
-
-        private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
-
-        /**
-         * A walk of the stack takes a microsecond, which is as long as all the rest of an acquire in memory. So of a client that acquires more often
-         * than that, the detector notes only the first calls of each second.
-         */
-        private static final int MOST_PER_SECOND = 1_000;
-
-        private static final long NANOS_PER_SECOND = 1_000_000_000;
-
-        /** Between the application and the walk lie a few frames of Leasehold. */
-        private static final StackWalker WALKER = StackWalker.getInstance(Set.of(), 5);
-
-        private final ReferenceQueue<Handle> dropped = new ReferenceQueue<>();
-        private final AtomicInteger noted = new AtomicInteger();
-        private volatile long second;
-
-        private static final class Tracked extends PhantomReference<Handle> {
-            private final HeldLease lease;
-            private final @Nullable StackFrame callSite;
-
-            Tracked(Handle handle, @Nullable StackFrame callSite, ReferenceQueue<Handle> queue) {
-                super(handle, queue);
-                this.lease = handle.lease;
-                this.callSite = callSite;
-            }
-        }
-
-        /** Where the application called; null if too many calls were noted. Threads that race at the turn of a second note a few more or fewer. */
-        @Nullable
-        StackFrame callSite(long nanoTime) {
-            long now = nanoTime / NANOS_PER_SECOND;
-            if (now != second) {
-                second = now;
-                noted.set(0);
-            }
-            if (noted.get() >= MOST_PER_SECOND || noted.incrementAndGet() > MOST_PER_SECOND) {
-                return null;
-            }
-            return WALKER.walk(
-                    frames -> frames.filter(frame -> !frame.getClassName().startsWith("io.leasehold."))
-                            .findFirst()
-                            .orElse(null));
-        }
-
-        void track(Handle handle, @Nullable StackFrame callSite) {
-            handle.lease.tracked = new Tracked(handle, callSite, dropped);
-        }
-
-        /** The client calls this before each heartbeat, and sends none for these leases. */
-        void noticeDropped() {
-            for (Reference<?> next = dropped.poll(); next != null; next = dropped.poll()) {
-                if (next instanceof Tracked tracked && tracked.lease.isHeld()) {
-                    tracked.lease.isForgotten = true;
-                    LOG.warn(
-                            "the lease of '{}' with token {}, acquired at {}, was dropped without release; it is kept"
-                                    + " alive no longer and ends when its ttl has passed",
-                            tracked.lease.fence.key(),
-                            tracked.lease.fence.token(),
-                            tracked.callSite == null ? "an unknown place" : tracked.callSite);
-                }
-            }
         }
     }
 }

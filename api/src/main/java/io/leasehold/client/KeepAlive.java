@@ -1,13 +1,13 @@
 package io.leasehold.client;
 
 import io.leasehold.Capability;
+import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
 import io.leasehold.LossReason;
 import io.leasehold.client.HeldLease.Alarm;
 import io.leasehold.client.ValidityClock.Start;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
@@ -24,6 +24,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,12 +40,29 @@ final class KeepAlive {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
-    private final Engine engine;
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final ValidityClock clock;
+    private final RandomGenerator random;
+    private final LeakDetector leaks;
+    private final IntSupplier countHeld;
     private final int shareFrom; // from how many on leases share their heartbeats, if the provider can do that
     private final Map<SharedHeartbeat, Group> groups = new HashMap<>(); // guarded by itself
 
-    KeepAlive(Engine engine, int shareFrom) {
-        this.engine = engine;
+    KeepAlive(
+            ProviderConnection provider,
+            ClientThreads threads,
+            ValidityClock clock,
+            RandomGenerator random,
+            LeakDetector leaks,
+            IntSupplier countHeld,
+            int shareFrom) {
+        this.provider = provider;
+        this.threads = threads;
+        this.clock = clock;
+        this.random = random;
+        this.leaks = leaks;
+        this.countHeld = countHeld;
         this.shareFrom = shareFrom;
     }
 
@@ -51,7 +70,7 @@ final class KeepAlive {
     void watchExpiry(HeldLease lease) {
         Duration remaining = lease.remaining();
         if (!remaining.isZero() && lease.group == null) {
-            lease.schedule(Alarm.EXPIRY, engine.threads.scheduler, () -> watchExpiry(lease), remaining);
+            lease.schedule(Alarm.EXPIRY, threads.scheduler, () -> watchExpiry(lease), remaining);
         }
     }
 
@@ -60,24 +79,24 @@ final class KeepAlive {
     }
 
     private Duration jittered(Duration period) {
-        return Duration.ofNanos((long) (period.toNanos() * (0.95 + engine.random.nextDouble() * 0.10)));
+        return Duration.ofNanos((long) (period.toNanos() * (0.95 + random.nextDouble() * 0.10)));
     }
 
     private void heartbeatAfter(HeldLease lease, Duration delay, long from) {
         lease.schedule(
                 Alarm.HEARTBEAT,
-                engine.threads.scheduler,
-                () -> engine.threads.heartbeat(() -> heartbeat(lease)),
+                threads.scheduler,
+                () -> threads.heartbeat(() -> heartbeat(lease)),
                 untilAfter(delay, from));
     }
 
     /** What is left of a delay that began earlier. */
     private Duration untilAfter(Duration delay, long from) {
-        return Timing.max(Duration.ZERO, delay.minusNanos(engine.clock.nanoTime() - from));
+        return Durations.max(Duration.ZERO, delay.minusNanos(clock.nanoTime() - from));
     }
 
     private void heartbeat(HeldLease lease) {
-        engine.leaks.noticeDropped();
+        leaks.noticeDropped();
         if (letsOthersAsk(lease)) {
             lease.misses.incrementAndGet();
             heartbeatSoon(lease);
@@ -91,13 +110,13 @@ final class KeepAlive {
      * in any case: perhaps only the keys of the others fail.
      */
     private boolean letsOthersAsk(HeldLease lease) {
-        return engine.provider.isSilent()
-                && engine.random.nextDouble() * engine.leases.size() > shareFrom
+        return provider.isSilent()
+                && random.nextDouble() * countHeld.getAsInt() > shareFrom
                 && lease.remaining().toNanos() > lease.timing.windowNanos(lease.guard.ttl()) / 2;
     }
 
     private void heartbeatSoon(HeldLease lease) {
-        heartbeatAfter(lease, pauseAfterMiss(lease.timing), engine.clock.nanoTime());
+        heartbeatAfter(lease, pauseAfterMiss(lease.timing), clock.nanoTime());
     }
 
     private static Duration pauseAfterMiss(Timing timing) {
@@ -111,7 +130,7 @@ final class KeepAlive {
         Heartbeat heartbeat;
         try {
             heartbeat = new Heartbeat(
-                    lease.guard, lease.spec.term().getAsLong(), engine.leases.size() >= shareFrom && mayShare());
+                    lease.guard, lease.spec.term().getAsLong(), countHeld.getAsInt() >= shareFrom && mayShare());
         } catch (RuntimeException | Error e) { // the application's code: it may cost this lease, but no other
             if (lease.misses.get() == 0) {
                 LOG.warn(
@@ -119,17 +138,17 @@ final class KeepAlive {
                         lease.fence.key(),
                         e.toString());
             }
-            missed(lease, engine.clock.nanoTime(), e);
+            missed(lease, clock.nanoTime(), e);
             return;
         }
         if (heartbeat.currentTerm() > lease.fence.token().term()) {
             lease.end(LossReason.FENCED);
             return;
         }
-        Start start = engine.clock.start(); // must precede the send: a slow answer may not extend the lease
+        Start start = clock.start(); // must precede the send: a slow answer may not extend the lease
         try {
             Duration timeout = lease.timing.heartbeatTimeout(lease.misses.get(), lease.remaining());
-            answered(lease, start, engine.provider.heartbeat(heartbeat, timeout));
+            answered(lease, start, provider.heartbeat(heartbeat, timeout));
         } catch (RuntimeException | Error e) {
             missed(lease, start.nano(), e);
         } catch (InterruptedException e) {
@@ -140,7 +159,7 @@ final class KeepAlive {
 
     /** Asked each time, because a provider may withdraw it. */
     private boolean mayShare() {
-        return !engine.traits().withdrawn().containsKey(Capability.BATCHED_HEARTBEATS);
+        return !provider.traits().withdrawn().containsKey(Capability.BATCHED_HEARTBEATS);
     }
 
     private static boolean isWanted(HeldLease lease) {
@@ -150,7 +169,7 @@ final class KeepAlive {
     private void answered(HeldLease lease, Start start, HeartbeatResult result) {
         if (result instanceof StillHeld held) {
             extend(lease, start);
-            engine.threads.deliverEvents();
+            threads.deliverEvents();
             if (held.sharedBy().isPresent()) {
                 share(lease, held.sharedBy().get());
             } else {
@@ -167,8 +186,8 @@ final class KeepAlive {
         ValidityWindow window = ValidityWindow.of(sent, lease.timing, lease.guard.ttl());
         synchronized (lease) { // so that no extension is told after the end
             if (lease.extend(window)) {
-                engine.threads.addEvent(() -> {
-                    long now = engine.clock.nanoTime();
+                threads.addEvent(() -> {
+                    long now = clock.nanoTime();
                     return new LeaseEvent.Extended(
                             lease.fence, window.deadline(), Duration.ofNanos(now - sent.nano()), now);
                 });
@@ -185,8 +204,8 @@ final class KeepAlive {
 
     private void tellMissed(HeldLease lease, long sentAt, Throwable why) {
         lease.misses.incrementAndGet();
-        engine.threads.emit(() -> {
-            long now = engine.clock.nanoTime();
+        threads.emit(() -> {
+            long now = clock.nanoTime();
             Duration took = Duration.ofNanos(now - sentAt);
             return new LeaseEvent.BeatMissed(lease.fence, lease.remaining(), took, Optional.of(why), now);
         });
@@ -232,19 +251,19 @@ final class KeepAlive {
         Group(SharedHeartbeat shared, Timing timing) {
             this.shared = shared;
             this.timing = timing;
-            heartbeatAfter(timing.period(), engine.clock.nanoTime());
+            heartbeatAfter(timing.period(), clock.nanoTime());
             watchExpiry();
         }
 
         private void heartbeatAfter(Duration delay, long from) {
-            engine.threads.scheduler.schedule(() -> engine.threads.heartbeat(this::heartbeat), untilAfter(delay, from));
+            threads.scheduler.schedule(() -> threads.heartbeat(this::heartbeat), untilAfter(delay, from));
         }
 
         /** As for a single lease: the application learns soon of an end although nobody asks (rule 5.3). */
         private void watchExpiry() {
             if (!isOver) {
-                Duration next = Timing.max(shortestRemaining(), pauseAfterMiss(timing));
-                engine.threads.scheduler.schedule(this::watchExpiry, next);
+                Duration next = Durations.max(shortestRemaining(), pauseAfterMiss(timing));
+                threads.scheduler.schedule(this::watchExpiry, next);
             }
         }
 
@@ -282,12 +301,12 @@ final class KeepAlive {
         private void goAlone(HeldLease lease) {
             if (remove(lease)) {
                 KeepAlive.this.watchExpiry(lease);
-                engine.threads.heartbeat(() -> send(lease));
+                threads.heartbeat(() -> send(lease));
             }
         }
 
         private void heartbeat() {
-            engine.leaks.noticeDropped();
+            leaks.noticeDropped();
             boolean mayShare = mayShare();
             leases.values().stream()
                     .filter(lease -> !mayShare || !mayBeShared(lease))
@@ -302,10 +321,10 @@ final class KeepAlive {
             // the answer does not count for leases that come while it is under way
             asked.clear();
             asked.addAll(leases.keySet());
-            Start start = engine.clock.start();
+            Start start = clock.start();
             try {
                 Duration timeout = timing.heartbeatTimeout(misses.get(), shortestRemaining());
-                answered(start, engine.provider.heartbeat(shared, timeout));
+                answered(start, provider.heartbeat(shared, timeout));
             } catch (RuntimeException | Error e) {
                 missed(start, e);
                 return;
@@ -350,7 +369,7 @@ final class KeepAlive {
         private void answered(Start start, Collection<LeaseId> notExtended) {
             goAlone(notExtended);
             asked.stream().map(leases::get).filter(Objects::nonNull).forEach(lease -> extend(lease, start));
-            engine.threads.deliverEvents();
+            threads.deliverEvents();
             misses.set(0);
             probe = null;
             heartbeatAfter(timing.period(), start.nano());
@@ -371,7 +390,7 @@ final class KeepAlive {
                         probe = lease;
                         goAlone(lease);
                     });
-            heartbeatAfter(pauseAfterMiss(timing), engine.clock.nanoTime());
+            heartbeatAfter(pauseAfterMiss(timing), clock.nanoTime());
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
@@ -7,7 +8,6 @@ import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
 import io.leasehold.client.ClientThreads.CallbackQueue;
-import io.leasehold.client.ValidityClock.Timing;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -62,10 +62,10 @@ final class KeyWatch implements Watch {
         int asked = wanted.get();
         Duration next = LONGEST_LOOK;
         try {
-            LeaseRecord record = provider.inspect(key, Engine.READ_TIMEOUT).orElseGet(() -> LeaseRecord.neverUsed(key));
+            LeaseRecord record = provider.inspect(key).orElseGet(() -> LeaseRecord.neverUsed(key));
             report(record);
             if (!record.ttl().isZero()) {
-                next = Timing.min(LONGEST_LOOK, record.ttl().dividedBy(2));
+                next = Durations.min(LONGEST_LOOK, record.ttl().dividedBy(2));
             }
         } catch (LeaseUnavailableException e) {
             LOG.debug("'{}' cannot be read now; looking again: {}", key, e.toString());
@@ -79,7 +79,7 @@ final class KeyWatch implements Watch {
             if (isClosed) {
                 return;
             }
-            timer = threads.scheduler.schedule(this::look, Timing.max(SHORTEST_LOOK, next));
+            timer = threads.scheduler.schedule(this::look, Durations.max(SHORTEST_LOOK, next));
         }
         if (wanted.addAndGet(-asked) > 0) {
             threads.request(this::read);

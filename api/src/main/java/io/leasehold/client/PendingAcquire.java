@@ -6,7 +6,7 @@ import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.client.ValidityClock.Timing;
+import io.leasehold.ProviderTraits;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.lang.StackWalker.StackFrame;
@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One call of the application that wants a key, until it is granted, refused or given up. */
 final class PendingAcquire {
+
+    static final Duration FOREVER = Duration.ofDays(36_500);
 
     /** What a request may take although the caller's timeout ends earlier: a shorter one would often be given up for nothing (rule 9.5). */
     static final Duration LAST_REQUEST = Duration.ofSeconds(2);
@@ -56,22 +58,27 @@ final class PendingAcquire {
     private @Nullable BlockingQueue<Runnable> tries;
 
     /** Refuses what does not fit together before any traffic (rules 13.2, 13.3). */
-    PendingAcquire(Engine engine, LeaseSpec spec, Duration timeout) {
-        engine.requireNotClosed();
+    PendingAcquire(
+            LeaseSpec spec,
+            Duration timeout,
+            ProviderTraits traits,
+            HolderId ofClient,
+            ValidityClock clock,
+            LeakDetector leaks) {
         if (timeout.isNegative()) {
             throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; the least is zero");
         }
         this.spec = spec;
-        this.timing = Timing.of(spec, engine.traits());
+        this.timing = Timing.of(spec, traits);
         long term = spec.term().getAsLong();
         if (term < 1) {
             throw new IllegalArgumentException("term is " + term + "; the least is 1");
         }
-        this.holder = spec.holder().orElse(engine.holder);
-        this.timeout = Timing.min(timeout, Engine.FOREVER);
-        this.clock = engine.clock;
+        this.holder = spec.holder().orElse(ofClient);
+        this.timeout = Durations.min(timeout, FOREVER);
+        this.clock = clock;
         this.calledAt = clock.nanoTime();
-        this.callSite = engine.leaks.callSite(calledAt);
+        this.callSite = leaks.callSite(calledAt);
         this.pace = new Pace(clock);
         this.silentHolder = null;
     }
@@ -121,7 +128,7 @@ final class PendingAcquire {
 
     /** How long one acquire that is sent now may take. */
     Duration requestTimeout() {
-        return Timing.min(timing.requestTimeout(), Timing.max(LAST_REQUEST, Duration.ofNanos(timeLeft())));
+        return Durations.min(timing.requestTimeout(), Durations.max(LAST_REQUEST, Duration.ofNanos(timeLeft())));
     }
 
     /** How many are in front in the queue of the record; empty without a place in it. */

@@ -48,6 +48,7 @@ final class ProviderConnection implements AutoCloseable {
     /** A single lost answer is no outage. */
     private static final Duration OUTAGE = Duration.ofSeconds(1);
 
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration CONNECT_AGAIN = Duration.ofSeconds(1);
 
     private final EngineBuilder builder;
@@ -138,10 +139,10 @@ final class ProviderConnection implements AutoCloseable {
         });
     }
 
-    Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
+    Optional<LeaseRecord> inspect(String key) throws InterruptedException {
         String read = "read of '" + key + "'";
         try {
-            return send(read, () -> connected().inspect(key, timeout));
+            return send(read, () -> connected().inspect(key, READ_TIMEOUT));
         } catch (LeaseOutcomeUnknownException e) {
             throw new LeaseUnavailableException(read + " failed: " + e.getMessage(), e);
         }

@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import io.leasehold.Durations;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
@@ -9,7 +10,6 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,11 +45,32 @@ final class Releaser {
     private static final Set<LossReason> MAY_STILL_BE_NAMED =
             Set.of(LossReason.EXPIRED, LossReason.FENCED, LossReason.REVOKED);
 
-    private final Engine engine;
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final ValidityClock clock;
+    private final OpenCalls calls;
+    private final Supplier<LeaseId> leaseIds;
+    private final Listener listener;
     private final Map<LeaseId, PendingRelease> pending = new ConcurrentHashMap<>();
 
-    Releaser(Engine engine) {
-        this.engine = engine;
+    Releaser(
+            ProviderConnection provider,
+            ClientThreads threads,
+            ValidityClock clock,
+            OpenCalls calls,
+            Supplier<LeaseId> leaseIds,
+            Listener listener) {
+        this.provider = provider;
+        this.threads = threads;
+        this.clock = clock;
+        this.calls = calls;
+        this.leaseIds = leaseIds;
+        this.listener = listener;
+    }
+
+    /** Learns of each release that the back end has confirmed. */
+    interface Listener {
+        void released(String key, boolean isHandedOn);
     }
 
     /** A release that the back end has not confirmed. */
@@ -56,11 +78,11 @@ final class Releaser {
 
     /** Ends a lease and frees its key. Only now is its work over, so the key of a lease that was lost is freed here too, in the background. */
     void release(HeldLease lease) throws InterruptedException {
-        engine.call(() -> {
+        calls.run(() -> {
             lease.end(LossReason.RESIGNED);
             Duration hold = lease.isUnused
                     ? Duration.ZERO
-                    : lease.timing.minimumHold().minusNanos(engine.clock.nanoTime() - lease.grantedAt);
+                    : lease.timing.minimumHold().minusNanos(clock.nanoTime() - lease.grantedAt);
             if (lease.endReason() != LossReason.RESIGNED) {
                 releaseLost(lease, hold);
             } else if (!lease.isFreed) {
@@ -87,13 +109,13 @@ final class Releaser {
         if (delay.isNegative() || delay.isZero()) {
             giveUp(lease.fence.key(), leaseId, lease.timing);
         } else {
-            engine.threads.requestAfter(delay, () -> giveUp(lease.fence.key(), leaseId, lease.timing));
+            threads.requestAfter(delay, () -> giveUp(lease.fence.key(), leaseId, lease.timing));
         }
     }
 
     /** As {@link #release}, for the benefit of one holder. False if the lease was over before. */
     boolean handOver(HeldLease lease, HolderId successor) throws InterruptedException {
-        HeldLease handedOver = engine.call(() -> {
+        HeldLease handedOver = calls.run(() -> {
             if (!lease.end(LossReason.RESIGNED)) {
                 return null;
             }
@@ -109,6 +131,10 @@ final class Releaser {
     void giveBack(HeldLease lease) {
         lease.isUnused = true;
         close(lease);
+    }
+
+    void giveBackInBackground(HeldLease lease) {
+        threads.request(() -> giveBack(lease));
     }
 
     /** As {@link #release}, for callers that cannot be told of a failure. */
@@ -138,20 +164,20 @@ final class Releaser {
         LeaseGuard guard = lease.guard;
         AcquireRequest rest = new AcquireRequest(
                 guard.key(),
-                engine.newLeaseId(),
+                leaseIds.get(),
                 guard.token().generation(),
                 guard.holder(),
-                Timing.max(engine.traits().smallestTtl(), Duration.ofMillis(left.toMillis() + 1)),
+                Durations.max(provider.traits().smallestTtl(), Duration.ofMillis(left.toMillis() + 1)),
                 guard.token().term(),
                 Reclaim.OWN_HOLDER,
                 markedAsMinimumHold(lease.spec.attributes()));
         KeyCache.granted(rest.leaseId());
-        long sent = engine.clock.nanoTime();
+        long sent = clock.nanoTime();
         boolean isReplaced = false;
         try {
-            isReplaced = engine.provider.acquire(rest, lease.timing.requestTimeout()) instanceof AcquireResult.Granted;
+            isReplaced = provider.acquire(rest, lease.timing.requestTimeout()) instanceof AcquireResult.Granted;
         } finally { // not before the answer: the release could overtake the request
-            Duration later = left.minusNanos(engine.clock.nanoTime() - sent);
+            Duration later = left.minusNanos(clock.nanoTime() - sent);
             giveUpAfter(later, rest.leaseId(), lease);
             if (!isReplaced) { // nothing extends the old lease any more; it ends with its ttl, or here
                 giveUpAfter(later, guard.leaseId(), lease);
@@ -179,12 +205,12 @@ final class Releaser {
      * the lease id remains.
      */
     void releaseNow(ReleaseRequest request, Timing timing) throws InterruptedException {
-        PendingRelease release = new PendingRelease(request, timing, engine.clock.nanoTime());
+        PendingRelease release = new PendingRelease(request, timing, clock.nanoTime());
         try {
             try {
                 send(release);
             } catch (LeaseUnavailableException | LeaseOutcomeUnknownException first) {
-                if (timing.isSlow(engine.clock.nanoTime() - release.since)) {
+                if (timing.isSlow(clock.nanoTime() - release.since)) {
                     throw first;
                 }
                 sendAgain(release, first);
@@ -206,14 +232,13 @@ final class Releaser {
 
     private void send(PendingRelease release) throws InterruptedException {
         ReleaseRequest request = release.request;
-        long sent = engine.clock.nanoTime();
+        long sent = clock.nanoTime();
         try {
-            ReleaseResult result = engine.provider.release(request, release.timing.requestTimeout());
+            ReleaseResult result = provider.release(request, release.timing.requestTimeout());
             pending.remove(request.leaseId());
             KeyCache.freed(request.leaseId());
             emit(request, result instanceof ReleaseResult.Released ? "released" : "not held", sent);
-            engine.waiters.released(
-                    request.key(), result instanceof ReleaseResult.Released released && released.handedOn());
+            listener.released(request.key(), result instanceof ReleaseResult.Released released && released.handedOn());
         } catch (LeaseException e) {
             emit(request, String.valueOf(e.getMessage()), sent);
             throw e;
@@ -221,8 +246,8 @@ final class Releaser {
     }
 
     private void emit(ReleaseRequest request, String outcome, long sent) {
-        engine.threads.emit(() -> {
-            long now = engine.clock.nanoTime();
+        threads.emit(() -> {
+            long now = clock.nanoTime();
             return new LeaseEvent.ReleaseAnswered(
                     request.key(), request.leaseId(), outcome, Duration.ofNanos(now - sent), now);
         });
@@ -230,9 +255,9 @@ final class Releaser {
 
     /** Gives up an attempt or a lease in the background. */
     void giveUp(String key, LeaseId leaseId, Timing timing) {
-        PendingRelease release = new PendingRelease(new ReleaseRequest(key, leaseId), timing, engine.clock.nanoTime());
+        PendingRelease release = new PendingRelease(new ReleaseRequest(key, leaseId), timing, clock.nanoTime());
         pending.put(leaseId, release);
-        engine.threads.request(() -> retry(release));
+        threads.request(() -> retry(release));
     }
 
     private void retry(PendingRelease release) {
@@ -251,14 +276,14 @@ final class Releaser {
 
     /** Pauses for as long as the release has taken so far: each pause is about twice as long as the one before. */
     private void retryLater(PendingRelease release) {
-        Duration taken = Duration.ofNanos(engine.clock.nanoTime() - release.since);
+        Duration taken = Duration.ofNanos(clock.nanoTime() - release.since);
         if (taken.compareTo(release.timing.publishedTtl()) > 0) {
             pending.remove(release.request.leaseId());
             return;
         }
         pending.put(release.request.leaseId(), release);
-        Duration pause = Timing.max(SHORTEST_PAUSE, Timing.min(taken, release.timing.longestPause()));
-        engine.threads.requestAfter(pause, () -> retry(release));
+        Duration pause = Durations.max(SHORTEST_PAUSE, Durations.min(taken, release.timing.longestPause()));
+        threads.requestAfter(pause, () -> retry(release));
     }
 
     /** Tries each pending release once more, for a client that closes. */

@@ -1,10 +1,10 @@
 package io.leasehold.client;
 
 import io.leasehold.Capability;
+import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderTraits;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.time.Duration;
@@ -50,15 +50,15 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
         WaitPlan plan;
         if (!traits.capabilities().contains(Capability.PUSH_WATCH)) {
             Duration poll = beforeTurn(caller.pace, inFront, traits.pollInterval());
-            plan = new WaitPlan(Timing.min(poll, Timing.min(ofClaim, ofTtl)), List.of(), false);
+            plan = new WaitPlan(Durations.min(poll, Durations.min(ofClaim, ofTtl)), List.of(), false);
         } else if (place.isEmpty()) {
             plan = withoutPlace(record, caller.pace, ofTtl);
         } else {
             plan = inFront == 0 ? asFirst(record, caller.pace, ofClaim) : new WaitPlan(ofTtl, List.of(), true);
         }
         Duration jittered = Duration.ofNanos((long) (plan.untilNextPoll.toNanos() * (1 + random.nextDouble() / 10)));
-        Duration poll =
-                Timing.max(SHORTEST_POLL, Timing.min(jittered, held.retryAfter().plusMillis(1)));
+        Duration poll = Durations.max(
+                SHORTEST_POLL, Durations.min(jittered, held.retryAfter().plusMillis(1)));
         return new WaitPlan(poll, plan.followedKeys, plan.isNotified);
     }
 
@@ -67,10 +67,10 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
      * turns are short, and a long wait costs few requests.
      */
     private static Duration beforeTurn(Pace pace, int inFront, Duration pollInterval) {
-        Duration ofQueue = Timing.min(
+        Duration ofQueue = Durations.min(
                 pace.waited(), pace.averageTurn().multipliedBy(inFront).dividedBy(2));
-        Duration expected = Timing.max(pace.ageOfGrant(), ofQueue);
-        return Timing.max(pollInterval.multipliedBy(Math.max(1, inFront)), expected.dividedBy(2));
+        Duration expected = Durations.max(pace.ageOfGrant(), ofQueue);
+        return Durations.max(pollInterval.multipliedBy(Math.max(1, inFront)), expected.dividedBy(2));
     }
 
     /**
@@ -79,7 +79,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
      */
     private static WaitPlan asFirst(LeaseRecord record, Pace pace, Duration longest) {
         if (pace.waited().compareTo(SLOW_TURN) < 0) {
-            return new WaitPlan(Timing.min(SLOW_TURN, longest), List.of(), true);
+            return new WaitPlan(Durations.min(SLOW_TURN, longest), List.of(), true);
         }
         int slot = record.session().indexOf('#');
         List<String> keys = slot < 0
@@ -91,11 +91,11 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
     /** No mailbox notifies a caller without a place. It polls for one before the queue has had its turns, and watches the key where that is cheap. */
     private static WaitPlan withoutPlace(LeaseRecord record, Pace pace, Duration longest) {
         int inFront = record.queue().size();
-        Duration turn = Timing.max(pace.averageTurn(), pace.ageOfGrant());
+        Duration turn = Durations.max(pace.averageTurn(), pace.ageOfGrant());
         boolean follows = inFront == 0 || turn.compareTo(inFront < LONG_QUEUE ? SLOW_TURN : SLOW_TURN_OF_CROWD) >= 0;
         Duration ofQueue = turn.multipliedBy(Math.max(1, inFront) * 9L).dividedBy(10);
-        Duration expected = pace.missedTurns() >= TURNS_TO_MEASURE ? ofQueue : Timing.min(pace.waited(), ofQueue);
-        Duration poll = Timing.min(longest, SLOW_TURN.plus(Timing.max(expected, behindCrowd(record, pace))));
+        Duration expected = pace.missedTurns() >= TURNS_TO_MEASURE ? ofQueue : Durations.min(pace.waited(), ofQueue);
+        Duration poll = Durations.min(longest, SLOW_TURN.plus(Durations.max(expected, behindCrowd(record, pace))));
         return new WaitPlan(poll, follows ? List.of(record.key()) : List.of(), follows);
     }
 
@@ -107,9 +107,9 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
         }
         Duration expected = pace.missedTurns() < TURNS_TO_MEASURE
                 ? pace.lastWait().dividedBy(2)
-                : Timing.max(
+                : Durations.max(
                         pace.averageTurn().multipliedBy(needed - pace.missedTurns()),
                         pace.waited().dividedBy(2));
-        return Timing.min(expected, LONGEST_POLL_OF_CROWD);
+        return Durations.min(expected, LONGEST_POLL_OF_CROWD);
     }
 }

@@ -1,11 +1,11 @@
 package io.leasehold.client;
 
+import io.leasehold.Durations;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +44,11 @@ final class WaitQueue {
     /** After a hint that told nothing new: a back end that hints at each refused try must not make the client spin (rule 9.3). */
     private static final Duration PAUSE_AFTER_IDLE_HINT = Duration.ofMillis(20);
 
-    private final Engine engine;
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final RandomGenerator random;
+    private final Acquirer acquirer;
+    private final Releaser releaser;
     private final String key;
     private final Consumer<WaitQueue> onEnd;
 
@@ -64,8 +69,19 @@ final class WaitQueue {
     private volatile @Nullable PendingAcquire lastRefused;
 
     /** {@code onEnd} is called when nobody waits any more. */
-    WaitQueue(Engine engine, String key, Consumer<WaitQueue> onEnd) {
-        this.engine = engine;
+    WaitQueue(
+            ProviderConnection provider,
+            ClientThreads threads,
+            RandomGenerator random,
+            Acquirer acquirer,
+            Releaser releaser,
+            String key,
+            Consumer<WaitQueue> onEnd) {
+        this.provider = provider;
+        this.threads = threads;
+        this.random = random;
+        this.acquirer = acquirer;
+        this.releaser = releaser;
         this.key = key;
         this.onEnd = onEnd;
     }
@@ -81,7 +97,7 @@ final class WaitQueue {
                 return true;
             }
         }
-        Watch opened = engine.provider.watchTurn(key, this::wake);
+        Watch opened = provider.watchTurn(key, this::wake);
         synchronized (this) {
             if (state != State.ENDED) {
                 watch = opened;
@@ -92,7 +108,7 @@ final class WaitQueue {
             }
         }
         opened.close();
-        caller.run(() -> tryFor(caller), engine.threads);
+        caller.run(() -> tryFor(caller), threads);
         return true;
     }
 
@@ -110,7 +126,7 @@ final class WaitQueue {
             timer.cancel();
             first = callers.getFirst();
         }
-        first.run(() -> tryFor(first), engine.threads);
+        first.run(() -> tryFor(first), threads);
     }
 
     private void tryFor(PendingAcquire first) {
@@ -120,12 +136,12 @@ final class WaitQueue {
                 if (!first.wasRefused() && lastMet != null) {
                     first.spec.onHeldByOther().accept(lastMet); // it may be granted at its first try
                 }
-                HeldLease lease = engine.acquirer.tryInQueue(first);
+                HeldLease lease = acquirer.tryInQueue(first);
                 pause = FIRST_PAUSE;
                 if (lease == null) {
                     rest = heldByOther(first);
                 } else if (!first.result.complete(lease)) {
-                    engine.releaser.giveBack(lease);
+                    releaser.giveBack(lease);
                 }
             }
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
@@ -156,11 +172,11 @@ final class WaitQueue {
             first.result.completeExceptionally(first.refusal());
             return Rest.NONE;
         }
-        WaitPlan plan = WaitPlan.after(held, first, engine.traits(), engine.random);
+        WaitPlan plan = WaitPlan.after(held, first, provider.traits(), random);
         isNotified = plan.isNotified();
         follow(plan.followedKeys());
         Duration poll = plan.untilNextPoll();
-        return new Rest(poll, record.equals(before) ? Timing.min(poll, PAUSE_AFTER_IDLE_HINT) : Duration.ZERO);
+        return new Rest(poll, record.equals(before) ? Durations.min(poll, PAUSE_AFTER_IDLE_HINT) : Duration.ZERO);
     }
 
     /** Opens and closes watches, outside of the monitor: they may hint at once. */
@@ -177,7 +193,7 @@ final class WaitQueue {
             followed.entrySet().removeIf(open -> !keys.contains(open.getKey()) && toClose.add(open.getValue()));
         }
         for (String wanted : missing) {
-            Watch opened = engine.provider.watchFree(wanted, this::wake);
+            Watch opened = provider.watchFree(wanted, this::wake);
             synchronized (this) {
                 if (state == State.ENDED) {
                     toClose.add(opened);
@@ -191,8 +207,8 @@ final class WaitQueue {
 
     /** While the back end does not answer, each pause is twice as long as the one before, and hints are not followed. */
     private Rest noAnswer(Duration longest) {
-        Duration now = Timing.min(pause, longest);
-        pause = Timing.min(pause.multipliedBy(2), longest);
+        Duration now = Durations.min(pause, longest);
+        pause = Durations.min(pause.multipliedBy(2), longest);
         return new Rest(now, now);
     }
 
@@ -207,7 +223,7 @@ final class WaitQueue {
             if (leaves) {
                 next = remove(first);
             } else if (!pauseNow.isZero()) {
-                timer = engine.threads.scheduler.schedule(this::wake, pauseNow);
+                timer = threads.scheduler.schedule(this::wake, pauseNow);
                 return;
             }
         }
@@ -225,7 +241,7 @@ final class WaitQueue {
             if (callers.peekFirst() == caller && !isNotified && !caller.result.isDone()) {
                 state = State.TRYING_LAST; // its turn may have come unseen
                 timer.cancel();
-                next = () -> caller.run(() -> tryFor(caller), engine.threads);
+                next = () -> caller.run(() -> tryFor(caller), threads);
             } else {
                 next = remove(caller);
             }
@@ -254,7 +270,7 @@ final class WaitQueue {
             RuntimeException why = refused == null || caller.wasRefused() ? caller.refusal() : refused.refusal();
             caller.result.completeExceptionally(why);
         }
-        engine.acquirer.giveUpPlace(caller);
+        acquirer.giveUpPlace(caller);
     }
 
     /** Nobody waits any more. The caller closes the watch when it has left the monitor. */
@@ -278,7 +294,7 @@ final class WaitQueue {
             toClose = end();
         }
         toClose.close();
-        left.forEach(caller -> caller.result.completeExceptionally(new IllegalStateException(Engine.CLOSED)));
-        left.forEach(engine.acquirer::giveUpPlace);
+        left.forEach(caller -> caller.result.completeExceptionally(new IllegalStateException(OpenCalls.CLOSED)));
+        left.forEach(acquirer::giveUpPlace);
     }
 }

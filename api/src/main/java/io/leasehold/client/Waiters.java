@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The callers of this client that wait, in one {@link WaitQueue} for each key. */
@@ -24,7 +25,12 @@ final class Waiters {
 
     private static final int TURNS_OF_A_CROWD = 32;
 
-    private final Engine engine;
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final ValidityClock clock;
+    private final RandomGenerator random;
+    private final Acquirer acquirer;
+    private final Releaser releaser;
     private final Map<Line, WaitQueue> queues = new ConcurrentHashMap<>();
 
     /** Keys that our last release granted to somebody else, until one of our callers asks. */
@@ -38,8 +44,19 @@ final class Waiters {
     /** Those who only stay for a dead holder wait apart: they must leave at its first sign of life, whoever else waits. */
     private record Line(String key, boolean waitsOutHolder) {}
 
-    Waiters(Engine engine) {
-        this.engine = engine;
+    Waiters(
+            ProviderConnection provider,
+            ClientThreads threads,
+            ValidityClock clock,
+            RandomGenerator random,
+            Acquirer acquirer,
+            Releaser releaser) {
+        this.provider = provider;
+        this.threads = threads;
+        this.clock = clock;
+        this.random = random;
+        this.acquirer = acquirer;
+        this.releaser = releaser;
     }
 
     private static <V> Map<String, V> boundedMap() {
@@ -53,7 +70,7 @@ final class Waiters {
     /** Tries once. Null if somebody else has the key. */
     @Nullable
     HeldLease tryAcquire(PendingAcquire caller) throws InterruptedException {
-        HeldLease lease = engine.acquirer.tryNow(caller);
+        HeldLease lease = acquirer.tryNow(caller);
         if (lease != null || !caller.spec.waitsOutDeadHolder()) {
             return lease;
         }
@@ -77,7 +94,7 @@ final class Waiters {
     private HeldLease acquireWithinTimeout(PendingAcquire caller) throws InterruptedException {
         if (mayBeFree(caller.spec.key()) || caller.timeout.isZero()) {
             try {
-                HeldLease lease = engine.acquirer.tryNow(caller);
+                HeldLease lease = acquirer.tryNow(caller);
                 if (lease != null) {
                     return lease;
                 }
@@ -104,7 +121,7 @@ final class Waiters {
                 || !(error instanceof LeaseHeldByOtherException held)) {
             return Optional.empty();
         }
-        return SilentHolder.of(held.record(), engine.clock.wallTime(), caller.timing.publishedTtl())
+        return SilentHolder.of(held.record(), clock.wallTime(), caller.timing.publishedTtl())
                 .map(holder -> new PendingAcquire(caller, holder));
     }
 
@@ -122,7 +139,7 @@ final class Waiters {
         } catch (InterruptedException e) {
             caller.result.cancel(false);
             // it may have been granted at this very moment
-            CompletableFuture<Void> unusedToo = caller.result.thenAccept(engine::giveBack);
+            CompletableFuture<Void> unusedToo = caller.result.thenAccept(releaser::giveBackInBackground);
             throw e;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof InterruptedException duringTry) {
@@ -148,10 +165,17 @@ final class Waiters {
         do {
             queue = queues.computeIfAbsent(
                     new Line(caller.spec.key(), caller.waitsOutHolder()),
-                    line -> new WaitQueue(engine, line.key(), ended -> queues.remove(line, ended)));
+                    line -> new WaitQueue(
+                            provider,
+                            threads,
+                            random,
+                            acquirer,
+                            releaser,
+                            line.key(),
+                            ended -> queues.remove(line, ended)));
         } while (!queue.join(caller));
         WaitQueue joined = queue;
-        LeaseScheduler.Timer timer = engine.threads.scheduler.schedule(
+        LeaseScheduler.Timer timer = threads.scheduler.schedule(
                 () -> joined.leave(caller), Duration.ofNanos(Math.max(0, caller.timeLeft())));
         CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> {
             timer.cancel();

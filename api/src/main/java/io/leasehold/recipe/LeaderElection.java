@@ -9,6 +9,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.Watch;
+import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -58,8 +59,7 @@ public final class LeaderElection implements AutoCloseable {
         this.client = client;
         this.spec = spec;
         this.listener = listener;
-        this.thread = new Thread(this::campaign, "leasehold-election-" + spec.key());
-        this.thread.setDaemon(true);
+        this.thread = DaemonThreads.of("leasehold-election-" + spec.key(), this::campaign);
         this.seen = LeaseRecord.neverUsed(spec.key());
     }
 

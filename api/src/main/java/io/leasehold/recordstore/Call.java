@@ -10,6 +10,7 @@ import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules.Moment;
 import io.leasehold.spi.LeaseRules.Transition;
 import java.time.Duration;

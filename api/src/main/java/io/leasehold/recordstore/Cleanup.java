@@ -8,6 +8,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordScan.Row;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.spi.CleanupProgress;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;

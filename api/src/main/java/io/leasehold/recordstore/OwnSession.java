@@ -11,6 +11,7 @@ import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Write;
 import io.leasehold.recordstore.RecordStore.Written;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
 import java.time.Duration;

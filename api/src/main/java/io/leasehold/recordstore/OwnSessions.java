@@ -2,6 +2,7 @@ package io.leasehold.recordstore;
 
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseId;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
 import java.time.Duration;

@@ -6,6 +6,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.spi.Deadline;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -143,7 +144,7 @@ final class RecordScan {
                     : new LeaseUnavailableException("a record could not be read: " + e.getCause(), e);
         } catch (TimeoutException e) {
             throw new LeaseUnavailableException(
-                    "the records were not read within " + Durations.text(deadline.timeout), e);
+                    "the records were not read within " + Durations.text(deadline.timeout()), e);
         }
     }
 }

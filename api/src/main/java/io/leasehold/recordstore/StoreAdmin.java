@@ -6,6 +6,7 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.Forgotten;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseRecord;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

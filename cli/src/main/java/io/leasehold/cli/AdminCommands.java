@@ -83,8 +83,7 @@ final class AdminCommands {
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("revoked", revoked.isPresent());
             fields.put("waivesP3", now);
-            revoked.ifPresent(
-                    record -> fields.put("record", new ShowCommands.RecordView(record, Instant.now()).fields()));
+            revoked.ifPresent(record -> fields.put("record", new RecordView(record, Instant.now()).fields()));
             print(sentence(key, order, revoked), fields);
             return ExitCode.OK;
         }
@@ -94,7 +93,7 @@ final class AdminCommands {
             if (revoked.isEmpty()) {
                 return "nobody holds '" + key + "'; nothing was changed";
             }
-            ShowCommands.RecordView view = new ShowCommands.RecordView(revoked.get(), Instant.now());
+            RecordView view = new RecordView(revoked.get(), Instant.now());
             String ttl = Durations.text(revoked.get().ttl());
             String next = order.successor().map(HolderId::text).orElse("others");
             String later = order.successor().isPresent() ? ", and others " + ttl + " later" : "";

@@ -3,11 +3,8 @@ package io.leasehold.cli;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Turns the texts of the command line into values. An error names the text, and what is allowed instead. */
@@ -15,8 +12,6 @@ final class Arguments {
 
     /** What {@code forever} stands for. */
     static final Duration FOREVER = Duration.ofSeconds(Long.MAX_VALUE);
-
-    private static final Pattern DURATION = Pattern.compile("(-?\\d{1,100}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
 
     private Arguments() {}
 
@@ -36,30 +31,7 @@ final class Arguments {
 
     /** Reads {@code 250ms}, {@code 15s}, {@code 0} or {@code forever}. May be negative: the command checks its own limits. */
     static Duration duration(String text) {
-        if (text.equals("forever")) {
-            return FOREVER;
-        }
-        if (text.equals("0")) {
-            return Duration.ZERO;
-        }
-        Matcher parts = DURATION.matcher(text);
-        if (!parts.matches()) {
-            throw new IllegalArgumentException(
-                    "'" + text + "' is not a duration; write it as 250ms, 15s, 2m, 1h or 7d");
-        }
-        try {
-            Duration number = Duration.parse("PT" + parts.group(1) + "S");
-            return switch (parts.group(2)) {
-                case "ms" -> number.dividedBy(1_000);
-                case "m" -> number.multipliedBy(60);
-                case "h" -> number.multipliedBy(3_600);
-                case "d" -> number.multipliedBy(86_400);
-                default -> number;
-            };
-        } catch (ArithmeticException | DateTimeParseException e) {
-            throw new IllegalArgumentException(
-                    "'" + text + "' is too long; the maximum is " + Long.MAX_VALUE + " s", e);
-        }
+        return text.equals("forever") ? FOREVER : Durations.parse(text);
     }
 
     /** Refuses a duration below the minimum of its option. */

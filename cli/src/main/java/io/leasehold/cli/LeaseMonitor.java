@@ -9,7 +9,6 @@ import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
-import io.leasehold.cli.ShowCommands.RecordView;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -1,7 +1,5 @@
 package io.leasehold.cli;
 
-import io.leasehold.FencingToken;
-import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
@@ -12,7 +10,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -224,106 +221,6 @@ final class ShowCommands {
 
         private static String seconds(Duration duration) {
             return "%d.%d s".formatted(duration.toSeconds(), duration.toMillisPart() / 100);
-        }
-    }
-
-    /**
-     * Shows the record of a key to people and to scripts, at a time by the clock of this host.
-     *
-     * @param damage why the record cannot be read; empty if it can
-     */
-    record RecordView(LeaseRecord record, Instant now, String damage) {
-
-        RecordView(LeaseRecord record, Instant now) {
-            this(record, now, "");
-        }
-
-        static RecordView of(InvalidLeaseRecordException unreadable) {
-            String damage = unreadable.field() + " is " + unreadable.found() + "; needed: " + unreadable.expected();
-            return new RecordView(LeaseRecord.neverUsed(unreadable.key()), Instant.EPOCH, damage);
-        }
-
-        /**
-         * The state that the record tells. {@code overdue} means that the lease should have been extended by now. Only a client that
-         * waits for the key can decide that the lease has ended.
-         */
-        String state() {
-            if (!damage.isEmpty()) {
-                return "unreadable";
-            }
-            if (!record.namesLease()) {
-                boolean isReserved =
-                        record.reservedFor().isPresent() && record.expiresAt().isAfter(now);
-                return record.generation() == 0 ? "unused" : isReserved ? "reserved" : "free";
-            }
-            if (record.revoked().map(LeaseRecord.Revocation::leaseId).equals(record.leaseId())) {
-                return "revoked"; // the lease before this one may have been revoked, too
-            }
-            return record.expiresAt().isAfter(now) ? "held" : "overdue";
-        }
-
-        String token() {
-            return record.token().map(FencingToken::toString).orElse("-");
-        }
-
-        String holder() {
-            return record.holder().map(HolderId::text).orElse("-");
-        }
-
-        String key() {
-            return record.key();
-        }
-
-        /** The key, and what is wrong with its record. */
-        String label() {
-            return damage.isEmpty() ? key() : key() + ": " + damage;
-        }
-
-        /** One line with what people want to know first. */
-        String line() {
-            String holder = record.namesLease() ? " by " + holder() + " since " + record.acquiredAt() : "";
-            String times = record.namesLease() ? ", beat " + record.beat() + ", expires " + record.expiresAt() : "";
-            return key() + " " + state() + holder + ", token " + token() + times;
-        }
-
-        /** All that the record says. */
-        Map<String, Object> fields() {
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("key", key());
-            fields.put("state", state());
-            if (!damage.isEmpty()) {
-                fields.put("why", damage);
-                return fields;
-            }
-            fields.put("term", record.term());
-            fields.put("generation", record.generation());
-            record.token().ifPresent(token -> fields.put("token", token.text()));
-            record.leaseId().ifPresent(id -> fields.put("leaseId", id.toString()));
-            record.holder().ifPresent(holder -> fields.put("holder", holder.text()));
-            if (record.generation() > 0) {
-                fields.put("ttlMillis", record.ttl().toMillis());
-                fields.put("beat", record.beat());
-                fields.put("acquiredAt", record.acquiredAt());
-                fields.put("expiresAt", record.expiresAt());
-            }
-            record.reservedFor().ifPresent(holder -> fields.put("reservedFor", holder.text()));
-            if (!record.queue().isEmpty()) {
-                fields.put(
-                        "waiters",
-                        record.queue().stream()
-                                .map(waiter -> waiter.holder().text())
-                                .toList());
-            }
-            record.revoked().ifPresent(revoked -> {
-                fields.put("revokedBy", revoked.who());
-                fields.put("revokedWhy", revoked.why());
-                fields.put("revokedAt", revoked.at());
-            });
-            record.process().ifPresent(process -> fields.put("process", process));
-            if (!record.attributes().isEmpty()) {
-                fields.put("attributes", record.attributes());
-            }
-            return fields;
         }
     }
 }

@@ -15,7 +15,6 @@ import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.cli.LeaseMonitor.Change;
 import io.leasehold.cli.LeaseMonitor.Result;
-import io.leasehold.cli.ShowCommands.RecordView;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -27,8 +27,8 @@ class RecordViewTest {
             .expiresAt(NOW.plusSeconds(6))
             .build();
 
-    private static ShowCommands.RecordView view(LeaseRecord record) {
-        return new ShowCommands.RecordView(record, NOW);
+    private static RecordView view(LeaseRecord record) {
+        return new RecordView(record, NOW);
     }
 
     @Test

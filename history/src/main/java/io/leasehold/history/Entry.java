@@ -3,7 +3,6 @@ package io.leasehold.history;
 import io.leasehold.Fence;
 import io.leasehold.LeaseId;
 import io.leasehold.LossReason;
-import io.leasehold.history.HistoryFile.Line;
 import java.util.List;
 
 /**

@@ -29,15 +29,11 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
-import io.leasehold.history.LeaseHistory.Event;
-import io.leasehold.history.LeaseHistory.HistoryFormatException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -116,12 +112,6 @@ final class HistoryFile {
 
     private HistoryFile() {}
 
-    /** The action and the kind of an entry's line. An entry with a component {@code kind} has more than one. */
-    @Retention(RetentionPolicy.RUNTIME)
-    @interface Line {
-        String[] value();
-    }
-
     private record Form(Class<? extends Entry> type, Set<String> components) {}
 
     /** Writes {@code TAKEN_OVER} as {@code taken-over}. */
@@ -169,17 +159,17 @@ final class HistoryFile {
     }
 
     /** The line of an event, without its source: the header names that. */
-    static String line(Event event) {
-        Line form = event.entry().getClass().getAnnotation(Line.class);
+    static String line(long sequence, long nanoTime, Actor actor, Entry entry) {
+        Line form = entry.getClass().getAnnotation(Line.class);
         String[] name = form.value()[0].split(" ", 2);
         ObjectNode line = JSON.createObjectNode()
-                .put("seq", event.sequence())
-                .put("at", event.nanoTime())
-                .put("process", event.actor().process())
-                .put("client", event.actor().client())
+                .put("seq", sequence)
+                .put("at", nanoTime)
+                .put("process", actor.process())
+                .put("client", actor.client())
                 .put("action", name[0])
                 .put("kind", name[1]);
-        ObjectNode fields = JSON.valueToTree(event.entry());
+        ObjectNode fields = JSON.valueToTree(entry);
         if (fields.remove("fence") instanceof ObjectNode fence) {
             line.setAll(fence);
         }
@@ -190,14 +180,24 @@ final class HistoryFile {
         return line.setAll(fields) + "\n"; // an entry's own kind replaces the one above
     }
 
+    /** Makes the error for a damaged line. */
+    interface Errors {
+        RuntimeException of(Path file, long line, String field, String problem);
+    }
+
+    /** What a line after the header says. */
+    record Row(long sequence, long nanoTime, Actor actor, Entry entry) {}
+
     /** Reads a file from its first line to its last. A last line without its newline was cut off by a crash and is left out. */
     static final class Reader implements Closeable {
 
         private final Path file;
+        private final Errors errors;
         private final InputStream in;
         private long number;
 
-        Reader(Path file) throws IOException {
+        Reader(Path file, Errors errors) throws IOException {
+            this.errors = errors;
             this.file = file;
             this.in = new BufferedInputStream(Files.newInputStream(file), 1 << 16);
         }
@@ -216,16 +216,16 @@ final class HistoryFile {
         }
 
         /** Reads all other lines, and adds the offset to each reading of the source's clock. */
-        List<Event> events(String source, long offset, int maxEvents) throws IOException {
-            List<Event> events = new ArrayList<>();
+        <E> List<E> events(long offset, int maxEvents, Function<Row, E> asEvent) throws IOException {
+            List<E> events = new ArrayList<>();
             for (ObjectNode line = next(); line != null; line = next()) {
-                Event event = event(source, line, offset);
-                if (event.sequence() != events.size() + 1) {
-                    throw invalid("seq", "found " + event.sequence() + ", expected " + (events.size() + 1));
+                Row row = row(line, offset);
+                if (row.sequence() != events.size() + 1) {
+                    throw invalid("seq", "found " + row.sequence() + ", expected " + (events.size() + 1));
                 } else if (events.size() == maxEvents) {
                     throw invalid("line", "found another event, expected at most " + maxEvents + " events");
                 }
-                events.add(event);
+                events.add(asEvent.apply(row));
             }
             return events;
         }
@@ -234,7 +234,7 @@ final class HistoryFile {
         @JsonIgnoreProperties(ignoreUnknown = true)
         private record Common(long seq, long at, String process, String client, String action, Kind kind) {}
 
-        private Event event(String source, ObjectNode line, long offset) {
+        private Row row(ObjectNode line, long offset) {
             for (String reading : READINGS) {
                 if (line.path(reading).isIntegralNumber() && line.path(reading).canConvertToLong()) {
                     line.put(reading, line.path(reading).longValue() + offset);
@@ -260,7 +260,7 @@ final class HistoryFile {
             }
             requireKey(key);
             Actor actor = new Actor(common.process(), common.client());
-            return new Event(source, common.seq(), common.at(), actor, value(line, form.type()));
+            return new Row(common.seq(), common.at(), actor, value(line, form.type()));
         }
 
         private void requireKey(JsonNode key) {
@@ -320,8 +320,8 @@ final class HistoryFile {
             }
         }
 
-        private HistoryFormatException invalid(String field, String problem) {
-            return new HistoryFormatException(file, number, field, problem);
+        private RuntimeException invalid(String field, String problem) {
+            return errors.of(file, number, field, problem);
         }
 
         @Override

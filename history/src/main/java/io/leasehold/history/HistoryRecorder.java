@@ -84,7 +84,7 @@ public final class HistoryRecorder implements AutoCloseable {
             return;
         }
         try {
-            write(HistoryFile.line(event), !(entry instanceof Entry.Extended));
+            write(HistoryFile.line(sequence, nanoTime, actor, entry), !(entry instanceof Entry.Extended));
         } catch (IOException e) {
             closed = true;
             HistoryFile.LOG.error("the history in {} ends here: {}", file, e.toString());

@@ -56,7 +56,7 @@ public final class LeaseHistory {
         Set<String> names = new HashSet<>();
         Set<String> clocks = new HashSet<>();
         for (Path file : files) {
-            try (Reader reader = new Reader(file)) {
+            try (Reader reader = new Reader(file, HistoryFormatException::new)) {
                 Header header = reader.header();
                 clocks.add(header.clock());
                 if (!names.add(header.source())) {
@@ -68,10 +68,13 @@ public final class LeaseHistory {
         List<Source> sources = new ArrayList<>();
         int room = MAX_EVENTS;
         for (Path file : files) {
-            try (Reader reader = new Reader(file)) {
+            try (Reader reader = new Reader(file, HistoryFormatException::new)) {
                 Header header = reader.header();
                 long offset = clocks.size() == 1 ? 0 : header.offsetToWall();
-                List<Event> events = reader.events(header.source(), offset, room);
+                List<Event> events = reader.events(
+                        offset,
+                        room,
+                        row -> new Event(header.source(), row.sequence(), row.nanoTime(), row.actor(), row.entry()));
                 sources.add(new Source(header.source(), header.clock(), events));
                 room -= events.size();
             }

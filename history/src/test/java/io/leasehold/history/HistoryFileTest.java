@@ -161,9 +161,9 @@ class HistoryFileTest {
     @Test
     void moreEventsThanTheLimitAreRefused() throws IOException {
         Path file = file("a", "boot", 0, acquired(0, 1, A, 10));
-        try (Reader reader = new Reader(file)) {
+        try (Reader reader = new Reader(file, HistoryFormatException::new)) {
             reader.header();
-            assertThatThrownBy(() -> reader.events("a", 0, 1))
+            assertThatThrownBy(() -> reader.events(0, 1, row -> row))
                     .isInstanceOf(HistoryFormatException.class)
                     .hasMessageContaining("at most 1 events");
         }
@@ -253,7 +253,7 @@ class HistoryFileTest {
     }
 
     private static String line(long sequence, Entry entry) {
-        return HistoryFile.line(event(sequence, 7, entry)).strip();
+        return HistoryFile.line(sequence, 7, ACTOR, entry).strip();
     }
 
     private static Event event(long sequence, long time, Entry entry) {
@@ -271,7 +271,7 @@ class HistoryFileTest {
         Path file = directory.resolve(source);
         StringBuilder text = new StringBuilder(new Header(source, clock, anchor, 0).line());
         for (Event event : events) {
-            text.append(HistoryFile.line(event));
+            text.append(HistoryFile.line(event.sequence(), event.nanoTime(), event.actor(), event.entry()));
         }
         return Files.writeString(file, text);
     }

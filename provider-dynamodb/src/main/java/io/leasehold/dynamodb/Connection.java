@@ -2,6 +2,7 @@ package io.leasehold.dynamodb;
 
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
+import io.leasehold.spi.DaemonThreads;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -125,19 +126,13 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
 
     /** Uses an application's blocking client. An interrupt may not end its requests, so they run on threads of the provider. */
     static Connection borrowed(DynamoDbClient client, LeaseClock clock) {
-        ExecutorService threads = Executors.newCachedThreadPool(task -> daemon(task, "leasehold-dynamodb-request"));
+        ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("leasehold-dynamodb-request"));
         return new Connection(client, threads, List.of(NO_RETRIES), clock, threads::shutdown);
     }
 
     /** Uses an application's asynchronous client. */
     static Connection borrowed(DynamoDbAsyncClient client, LeaseClock clock) {
         return new Connection(client, Runnable::run, List.of(NO_RETRIES), clock, () -> {});
-    }
-
-    static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     /**
@@ -315,7 +310,7 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
         @Override
         public InetAddress[] resolve(String host) throws UnknownHostException {
             FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> dns.resolve(host));
-            daemon(lookup, "leasehold-dynamodb-dns").start();
+            DaemonThreads.start("leasehold-dynamodb-dns", lookup);
             try {
                 return lookup.get();
             } catch (InterruptedException e) {

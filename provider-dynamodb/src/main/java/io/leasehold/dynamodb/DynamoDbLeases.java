@@ -10,45 +10,29 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.dynamodb.DynamoDbRecordStore.Address;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.recordstore.spi.ReadCosts;
+import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.enhanced.dynamodb.DynamoDbEnhancedAsyncClient;
 import software.amazon.awssdk.enhanced.dynamodb.DynamoDbEnhancedClient;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
-import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
-import software.amazon.awssdk.services.dynamodb.model.BillingMode;
-import software.amazon.awssdk.services.dynamodb.model.KeySchemaElement;
-import software.amazon.awssdk.services.dynamodb.model.KeyType;
-import software.amazon.awssdk.services.dynamodb.model.MultiRegionConsistency;
-import software.amazon.awssdk.services.dynamodb.model.ResourceInUseException;
-import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
-import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
-import software.amazon.awssdk.services.dynamodb.model.TableDescription;
-import software.amazon.awssdk.services.dynamodb.model.TableStatus;
-import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
-import software.amazon.awssdk.services.dynamodb.model.TimeToLiveStatus;
 
 /**
  * Sets up a provider over a DynamoDB table in code, where the URI {@code dynamodb:table} does not do: with an existing client of the
  * SDK, or with credentials of one's own.
  *
  * <pre>{@code
- * try (WriteLeaseProvider provider = DynamoDbLeases.in("leases").client(dynamoDb).open();
- *         LeaseClient leases = LeaseClient.builder().provider(provider).open()) { ... }
+ * LeaseClient leases = LeaseClient.builder().provider(DynamoDbLeases.using(dynamoDb, "leases")).open();
  * }</pre>
  *
  * <p>A client that is handed in is never closed, and none of its requests for leases is repeated by the SDK, whatever its own
  * settings say; its other requests are not affected. It needs room for 100 requests at a time. Not thread-safe.
  */
-public final class DynamoDbLeases {
+public final class DynamoDbLeases implements ProviderBuilder {
 
     static final String KEY = "pk";
     static final String NAMESPACE = "leases";
@@ -82,9 +66,30 @@ public final class DynamoDbLeases {
         this.table = table;
     }
 
-    /** Starts with a table, given by its name or its ARN, and the defaults. */
-    public static DynamoDbLeases in(String table) {
+    /** Starts with a table, given by its name or its ARN. The provider makes a client of its own unless one is passed later. */
+    public static DynamoDbLeases using(String table) {
         return new DynamoDbLeases(table);
+    }
+
+    /** Starts with the application's client, and a table given by its name or its ARN. */
+    public static DynamoDbLeases using(DynamoDbClient client, String table) {
+        return using(table).client(client);
+    }
+
+    /** Starts with the application's client, and a table given by its name or its ARN. */
+    public static DynamoDbLeases using(DynamoDbAsyncClient client, String table) {
+        return using(table).asyncClient(client);
+    }
+
+    /**
+     * The former name.
+     *
+     * @deprecated use {@link #using(String)}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // the annotation is no dependency
+    public static DynamoDbLeases in(String table) {
+        return using(table);
     }
 
     /** Names the partition key of the table, which is of type S; {@code pk} if not set. */
@@ -162,20 +167,14 @@ public final class DynamoDbLeases {
     }
 
     /**
-     * Opens a provider on the machine's clock, for {@code LeaseClient.builder().provider(...)}. Blocks until the table is checked.
+     * Opens the provider. Blocks until the table is checked.
      *
      * @return a provider that the caller closes, after the clients that use it
      * @throws IllegalArgumentException naming a setting, its value and what is needed
      * @throws UnsafeBackendException if the table cannot keep leases, with the reason
      * @throws LeaseUnavailableException if the service does not answer or refuses the caller
      */
-    public WriteLeaseProvider open() {
-        LeaseClock clock = LeaseClock.system();
-        return open(ProviderContext.of(
-                clock, clock.newScheduler("leasehold-dynamodb-unused"))); // has no thread before a task
-    }
-
-    /** Opens a provider on the clock of a context; otherwise as {@link #open()}. */
+    @Override
     public WriteLeaseProvider open(ProviderContext context) {
         Address address = new Address(table, keyAttribute, namespace);
         Connection connection = connect(context.clock());
@@ -206,169 +205,5 @@ public final class DynamoDbLeases {
         }
         return client.map(existing -> existing.apply(clock))
                 .orElseGet(() -> Connection.open(region, endpoint, credentials, clock));
-    }
-
-    /**
-     * Refuses a table that cannot keep leases, before the first lease (rules 13.4, 14.2). The table needs the partition key that the settings
-     * name, of type S, and no sort key. No time to live may delete records. If the table is replicated among regions, it needs strong
-     * consistency, because otherwise the last of two writers wins.
-     *
-     * @param key the name of the partition key
-     */
-    private record TableCheck(Connection connection, String table, String key) {
-
-        private static final Duration TIMEOUT = Duration.ofSeconds(10);
-        private static final Duration CREATION = Duration.ofMinutes(1);
-        private static final Duration LOOK = Duration.ofMillis(250);
-
-        /**
-         * What the service says about a table that is safe.
-         *
-         * @param id another table of the same name has another one; empty if the caller may not ask
-         * @param unknown what the caller may not ask; empty if everything is known
-         */
-        record Safe(String id, String unknown) {}
-
-        Safe require(boolean createIfMissing) {
-            Optional<TableDescription> description = ask("describing", () -> usable(describeOrCreate(createIfMissing)));
-            description.ifPresent(this::requireSafe);
-            Optional<TimeToLiveDescription> timeToLive = ask(
-                    "asking for the time to live of",
-                    () -> client().describeTimeToLive(request -> request.tableName(table))
-                            .timeToLiveDescription());
-            timeToLive.ifPresent(this::requireNoTimeToLive);
-            String unknown = "";
-            if (description.isEmpty()) {
-                unknown = "dynamodb:DescribeTable of table " + table
-                        + " is denied, so nobody knows whether it is replicated"
-                        + " among regions with eventual consistency";
-            } else if (timeToLive.isEmpty()) {
-                unknown = "dynamodb:DescribeTimeToLive of table " + table
-                        + " is denied, so nobody knows whether a time to live deletes records";
-            }
-            return new Safe(description.map(TableDescription::tableId).orElse(""), unknown);
-        }
-
-        /** Returns empty if the caller may not ask. */
-        private <T> Optional<T> ask(String doing, Supplier<T> question) {
-            try {
-                return Optional.of(question.get());
-            } catch (RuntimeException e) {
-                if (DynamoDbErrors.isAccessDenied(e)) {
-                    return Optional.empty();
-                }
-                throw DynamoDbErrors.ofRead(doing + " table " + table, e);
-            }
-        }
-
-        private TableDescription describeOrCreate(boolean createIfMissing) {
-            try {
-                return describe();
-            } catch (ResourceNotFoundException e) {
-                if (createIfMissing) {
-                    return create();
-                }
-                throw new UnsafeBackendException(
-                        "table " + table,
-                        "none of that name in this region and account",
-                        "a table with partition key '" + key + "' of type S, or the setting create=true");
-            }
-        }
-
-        private DynamoDbClient client() {
-            return connection.within(TIMEOUT);
-        }
-
-        private TableDescription describe() {
-            return client().describeTable(request -> request.tableName(table)).table();
-        }
-
-        private TableDescription create() {
-            try {
-                return client().createTable(request -> request.tableName(table)
-                                .billingMode(BillingMode.PAY_PER_REQUEST)
-                                .deletionProtectionEnabled(true)
-                                .attributeDefinitions(AttributeDefinition.builder()
-                                        .attributeName(key)
-                                        .attributeType(ScalarAttributeType.S)
-                                        .build())
-                                .keySchema(KeySchemaElement.builder()
-                                        .attributeName(key)
-                                        .keyType(KeyType.HASH)
-                                        .build()))
-                        .tableDescription();
-            } catch (ResourceInUseException e) { // somebody else has just created it
-                return describe();
-            } catch (RuntimeException e) {
-                throw DynamoDbErrors.ofRead("creating table " + table, e);
-            }
-        }
-
-        /** Waits while the table is being created. */
-        private TableDescription usable(TableDescription first) {
-            TableDescription now = first;
-            for (Duration waited = Duration.ZERO;
-                    now.tableStatus() == TableStatus.CREATING && waited.compareTo(CREATION) < 0;
-                    waited = waited.plus(LOOK)) {
-                sleep();
-                now = describe();
-            }
-            if (now.tableStatus() != TableStatus.ACTIVE && now.tableStatus() != TableStatus.UPDATING) {
-                throw new LeaseUnavailableException(
-                        "table " + table + " is " + now.tableStatusAsString() + ", not ACTIVE");
-            }
-            return now;
-        }
-
-        private void sleep() {
-            try {
-                Thread.sleep(LOOK.toMillis());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new LeaseUnavailableException("opening table " + table + " was interrupted", e);
-            }
-        }
-
-        private void requireSafe(TableDescription description) {
-            String schema = description.keySchema().stream()
-                    .map(part -> part.keyTypeAsString() + " '" + part.attributeName() + "' of type "
-                            + typeOf(part.attributeName(), description.attributeDefinitions()))
-                    .collect(Collectors.joining(", "));
-            if (!schema.equals("HASH '" + key + "' of type S")) {
-                throw new UnsafeBackendException(
-                        "the key schema of table " + table,
-                        schema,
-                        "the partition key '" + key + "' of type S alone; the setting key names it");
-            }
-            boolean replicated = !description.replicas().isEmpty() || description.globalTableVersion() != null;
-            if (replicated && description.multiRegionConsistency() != MultiRegionConsistency.STRONG) {
-                throw new UnsafeBackendException(
-                        "table " + table,
-                        "a global table with eventual consistency, in which the last of two writers wins",
-                        "a table of one region, or multi-Region strong consistency");
-            }
-        }
-
-        private static String typeOf(String attribute, List<AttributeDefinition> definitions) {
-            return definitions.stream()
-                    .filter(definition -> definition.attributeName().equals(attribute))
-                    .map(AttributeDefinition::attributeTypeAsString)
-                    .findFirst()
-                    .orElse("unknown");
-        }
-
-        private void requireNoTimeToLive(TimeToLiveDescription timeToLive) {
-            boolean on =
-                    Set.of(TimeToLiveStatus.ENABLED, TimeToLiveStatus.ENABLING).contains(timeToLive.timeToLiveStatus());
-            String attribute = String.valueOf(timeToLive.attributeName());
-            if (on
-                    && Set.of(key, DynamoDbRecordStore.VERSION, DynamoDbRecordStore.RECORD)
-                            .contains(attribute)) {
-                throw new UnsafeBackendException(
-                        "the time to live of table " + table,
-                        "on attribute '" + attribute + "', which records use",
-                        "none, or another attribute: a record must never be deleted");
-            }
-        }
     }
 }

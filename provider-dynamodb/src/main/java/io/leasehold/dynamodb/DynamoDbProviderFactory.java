@@ -71,7 +71,7 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
 
     @Override
     public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
-        DynamoDbLeases leases = DynamoDbLeases.in(table(settings))
+        DynamoDbLeases leases = DynamoDbLeases.using(table(settings))
                 .region(settings.get(REGION))
                 .endpoint(settings.get(ENDPOINT))
                 .key(settings.get(KEY))

@@ -9,7 +9,8 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.KitTime;
-import io.leasehold.tck.LeaseProviderFixture;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +19,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 /** One table of a DynamoDB Local, behind a proxy of each test's own. */
-final class DynamoDbFixture implements LeaseProviderFixture {
+final class DynamoDbFixture implements ServerProcessFixture {
 
     private static final String TABLE = "leasehold-tck";
 
@@ -66,23 +67,8 @@ final class DynamoDbFixture implements LeaseProviderFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        server.process().pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        server.process().resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        server.process().restart();
-    }
-
-    @Override
-    public void killBackend() {
-        server.process().killAndRestart();
+    public ServerProcess process() {
+        return server.process();
     }
 
     @Override

@@ -73,12 +73,12 @@ class DynamoDbProviderTest {
     }
 
     private static WriteLeaseProvider over(DynamoDbAsyncClient client) {
-        return DynamoDbLeases.in(TABLE).asyncClient(client).create().open();
+        return DynamoDbLeases.using(TABLE).asyncClient(client).create().open();
     }
 
     /** On a client of its own, whose requests are not counted. */
     private static WriteLeaseProvider elsewhere() {
-        return DynamoDbLeases.in(TABLE)
+        return DynamoDbLeases.using(TABLE)
                 .region("eu-west-1")
                 .endpoint(SERVER.endpoint())
                 .credentials(DynamoDbLocal.CREDENTIALS)
@@ -102,11 +102,11 @@ class DynamoDbProviderTest {
     @Test
     void aMissingTableIsRefusedUnlessItIsToBeCreated() {
         String table = "missing-" + UUID.randomUUID();
-        assertThatThrownBy(() -> DynamoDbLeases.in(table).asyncClient(client).open())
+        assertThatThrownBy(() -> DynamoDbLeases.using(table).asyncClient(client).open())
                 .isInstanceOf(UnsafeBackendException.class)
                 .hasMessageContaining("create=true");
-        DynamoDbLeases.in(table).asyncClient(client).create().open().close();
-        DynamoDbLeases.in(table).asyncClient(client).open().close();
+        DynamoDbLeases.using(table).asyncClient(client).create().open().close();
+        DynamoDbLeases.using(table).asyncClient(client).open().close();
     }
 
     @Test
@@ -158,8 +158,10 @@ class DynamoDbProviderTest {
     @Test
     void aKeyIsStoredInItsNamespaceAndListedFromThereAlone() throws Exception {
         grant(provider, key, 0);
-        try (WriteLeaseProvider other =
-                DynamoDbLeases.in(TABLE).namespace("others").asyncClient(client).open()) {
+        try (WriteLeaseProvider other = DynamoDbLeases.using(TABLE)
+                .namespace("others")
+                .asyncClient(client)
+                .open()) {
             assertThat(other.inspect(key, TIMEOUT)).isEmpty();
             grant(other, key, 0);
             assertThat(other.admin().orElseThrow().list("", TIMEOUT))
@@ -209,7 +211,8 @@ class DynamoDbProviderTest {
     @Test
     void aBlockingClientDoesAndStaysOpen() throws Exception {
         try (DynamoDbClient blocking = SERVER.client()) {
-            WriteLeaseProvider over = DynamoDbLeases.in(TABLE).client(blocking).open();
+            WriteLeaseProvider over =
+                    DynamoDbLeases.using(TABLE).client(blocking).open();
             release(over, grant(over, key, 0));
             over.close();
             assertThat(blocking.listTables().tableNames()).contains(TABLE);
@@ -222,7 +225,7 @@ class DynamoDbProviderTest {
             DynamoDbEnhancedClient enhanced =
                     DynamoDbEnhancedClient.builder().dynamoDbClient(blocking).build();
             WriteLeaseProvider over =
-                    DynamoDbLeases.in(TABLE).enhancedClient(enhanced).open();
+                    DynamoDbLeases.using(TABLE).enhancedClient(enhanced).open();
             release(over, grant(over, key, 0));
             over.close();
             assertThat(blocking.listTables().tableNames()).contains(TABLE);
@@ -230,7 +233,7 @@ class DynamoDbProviderTest {
         DynamoDbEnhancedAsyncClient enhanced =
                 DynamoDbEnhancedAsyncClient.builder().dynamoDbClient(client).build();
         WriteLeaseProvider over =
-                DynamoDbLeases.in(TABLE).enhancedAsyncClient(enhanced).open();
+                DynamoDbLeases.using(TABLE).enhancedAsyncClient(enhanced).open();
         assertThat(grant(over, key, 1).token().generation()).isEqualTo(2);
         over.close();
         assertThat(client.listTables().join().tableNames()).contains(TABLE);
@@ -238,7 +241,7 @@ class DynamoDbProviderTest {
 
     @Test
     void settingsThatBelongToTheClientHandedInAreRefused() {
-        assertThatThrownBy(() -> DynamoDbLeases.in(TABLE)
+        assertThatThrownBy(() -> DynamoDbLeases.using(TABLE)
                         .asyncClient(client)
                         .region("eu-west-1")
                         .open())
@@ -249,7 +252,7 @@ class DynamoDbProviderTest {
     @Test
     void anUnreachableEndpointIsUnavailableAndLeavesNoThread() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        assertThatThrownBy(() -> DynamoDbLeases.in(TABLE)
+        assertThatThrownBy(() -> DynamoDbLeases.using(TABLE)
                         .region("eu-west-1")
                         .endpoint("http://127.0.0.1:1")
                         .credentials(DynamoDbLocal.CREDENTIALS)

@@ -96,7 +96,7 @@ class OutageTest {
     }
 
     private static WriteLeaseProvider open(String endpoint) {
-        return DynamoDbLeases.in("outage-test")
+        return DynamoDbLeases.using("outage-test")
                 .region("eu-west-1")
                 .endpoint(endpoint)
                 .credentials(DynamoDbLocal.CREDENTIALS)

@@ -54,7 +54,7 @@ class TableCheckTest {
     };
 
     private DynamoDbLeases leases() {
-        return DynamoDbLeases.in("leases").client(service);
+        return DynamoDbLeases.using("leases").client(service);
     }
 
     private static Supplier<TableDescription> missing() {

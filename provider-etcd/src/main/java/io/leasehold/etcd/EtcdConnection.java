@@ -15,6 +15,7 @@ import io.grpc.MethodDescriptor;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.recordstore.spi.ContainerThreads;
+import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -59,7 +60,6 @@ final class EtcdConnection implements AutoCloseable {
     private final LeaseClock clock;
     private final Supplier<Client> opener;
     private final boolean ours;
-    private final Runnable onClose;
     private volatile Client client;
     private volatile long lastSign;
     private volatile Duration silence = SILENCE;
@@ -67,11 +67,10 @@ final class EtcdConnection implements AutoCloseable {
     private CompletableFuture<?> probe = CompletableFuture.completedFuture(null);
     private boolean closed;
 
-    private EtcdConnection(LeaseClock clock, Supplier<Client> opener, boolean ours, Runnable onClose) {
+    private EtcdConnection(LeaseClock clock, Supplier<Client> opener, boolean ours) {
         this.clock = clock;
         this.opener = opener;
         this.ours = ours;
-        this.onClose = onClose;
         this.client = opener.get();
         this.lastSign = clock.nanoTime();
         this.lastUse = lastSign;
@@ -86,12 +85,12 @@ final class EtcdConnection implements AutoCloseable {
                 .keepaliveTime(Duration.ofSeconds(10))
                 .keepaliveTimeout(Duration.ofSeconds(5))
                 .interceptor(new WithOptions());
-        return new EtcdConnection(clock, own::build, true, () -> {});
+        return new EtcdConnection(clock, own::build, true);
     }
 
-    /** Uses the client of an application; {@code onClose} ends what else belongs to the connection. */
-    static EtcdConnection of(Client client, LeaseClock clock, Runnable onClose) {
-        return new EtcdConnection(clock, () -> client, false, onClose);
+    /** Uses the client of an application. */
+    static EtcdConnection of(Client client, LeaseClock clock) {
+        return new EtcdConnection(clock, () -> client, false);
     }
 
     /**
@@ -221,10 +220,7 @@ final class EtcdConnection implements AutoCloseable {
             lastSign = clock.nanoTime();
             silence = LONGEST_SILENCE;
         }
-        Thread closing =
-                new Thread(silent::close, "leasehold-etcd-close"); // why: this may be a callback of that client
-        closing.setDaemon(true);
-        closing.start();
+        DaemonThreads.start("leasehold-etcd-close", silent::close); // why: this may be a callback of that client
     }
 
     /** Ends the connection, if it is ours. Repeatable. */
@@ -239,7 +235,6 @@ final class EtcdConnection implements AutoCloseable {
                 awaitThreads();
             }
         }
-        onClose.run();
     }
 
     /** A server that drops our classes earlier makes the end of gRPC's threads fail, and they would keep the classes in memory. */

@@ -58,13 +58,13 @@ public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
 
     @Override
     public Set<Capability> capabilities() {
-        return EtcdProvider.TRAITS.capabilities();
+        return EtcdLeases.TRAITS.capabilities();
     }
 
     @Override
     public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         return ContainerThreads.clean(
-                () -> EtcdProvider.open(new Settings(settings), context),
+                () -> EtcdLeases.open(new Settings(settings), context),
                 () -> InternalThreadLocalMap.getIfSet() != null,
                 FastThreadLocal::removeAll);
     }
@@ -93,8 +93,8 @@ public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
             }
         }
 
-        EtcdRecordStore.Namespace namespace() {
-            return new EtcdRecordStore.Namespace(given.get(NAMESPACE));
+        Namespace namespace() {
+            return new Namespace(given.get(NAMESPACE));
         }
 
         Duration connectTimeout() {

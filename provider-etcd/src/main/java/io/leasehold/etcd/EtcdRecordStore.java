@@ -1,16 +1,11 @@
 package io.leasehold.etcd;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.primitives.Bytes;
-import com.google.common.primitives.Ints;
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.Response;
-import io.etcd.jetcd.Watch.Watcher;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.op.Cmp;
@@ -20,16 +15,10 @@ import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.OptionsUtil;
 import io.etcd.jetcd.options.PutOption;
-import io.etcd.jetcd.options.WatchOption;
-import io.etcd.jetcd.watch.WatchEvent;
-import io.etcd.jetcd.watch.WatchResponse;
-import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseScheduler;
-import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderContext;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
@@ -38,29 +27,20 @@ import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.DoubleAdder;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compare-and-set on etcd. A record is the value of {@code NAMESPACE/rec/KEY}, on no etcd lease; its version is the modification
@@ -72,7 +52,6 @@ import org.slf4j.LoggerFactory;
  */
 final class EtcdRecordStore implements RecordStore {
 
-    private static final Logger LOG = LoggerFactory.getLogger(EtcdRecordStore.class);
     private static final long KEYS_PER_REQUEST = 1_000;
 
     private static final int HEARTBEATS_PER_TTL = 5;
@@ -90,35 +69,6 @@ final class EtcdRecordStore implements RecordStore {
     private final String mailbox = Integer.toString(ThreadLocalRandom.current().nextInt(MAILBOXES));
     private final Map<String, List<Changes>> waiting = new ConcurrentHashMap<>();
     private final AtomicBoolean isMailboxWatched = new AtomicBoolean();
-
-    /** Where the records of a namespace are; two namespaces share none of them. */
-    record Namespace(String name) {
-
-        private static final String FORM = "(?=.{1,128}$)(?!(.*/)?rec(/|$))[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*";
-
-        Namespace {
-            if (!name.matches(FORM)) {
-                throw new IllegalArgumentException(
-                        "namespace is '" + name + "'; needed: at most 128 letters, digits, '.',"
-                                + " '_', '-', in parts separated by '/', none of them 'rec'");
-            }
-        }
-
-        /** Also of the beginning of a key. */
-        ByteSequence path(String key) {
-            return ByteSequence.from(name + "/rec/" + key, UTF_8);
-        }
-
-        /** Empty for what no key is stored under: somebody else's. */
-        Optional<String> key(ByteSequence path) {
-            try {
-                String key = LeaseSpec.requireKey(path.toString(UTF_8).substring(path("").size()));
-                return Optional.of(key).filter(text -> path(text).equals(path));
-            } catch (IllegalArgumentException e) {
-                return Optional.empty();
-            }
-        }
-    }
 
     EtcdRecordStore(
             EtcdConnection connection, Namespace namespace, EtcdServer.Findings found, ProviderContext context) {
@@ -394,237 +344,5 @@ final class EtcdRecordStore implements RecordStore {
     public void close() {
         watches.close();
         connection.close();
-    }
-
-    /**
-     * The value under a record's key in etcd: the record, then its checksum (CRC-32C, 4 bytes). The checksum tells a record that was changed by
-     * hand, truncated or damaged. Every heartbeat adds a value to etcd's history, so each byte counts.
-     */
-    static final class Value {
-
-        private static final int CHECKSUM = 4;
-        private static final int SHOWN = 40;
-
-        /** Earlier versions wrote this line before the record, with the checksum in hexadecimal digits. */
-        private static final String EARLIER = "leasehold-etcd 1 crc32c=";
-
-        private static final int EARLIER_LINE = EARLIER.length() + 2 * CHECKSUM + 1;
-
-        private Value() {}
-
-        static byte[] of(byte[] record) {
-            return Bytes.concat(record, checksum(record));
-        }
-
-        private static byte[] checksum(byte[] record) {
-            CRC32C checksum = new CRC32C();
-            checksum.update(record);
-            return Ints.toByteArray((int) checksum.getValue());
-        }
-
-        /** Returns the record in a value. */
-        static byte[] read(String key, byte[] value) {
-            String start = new String(value, 0, Math.min(EARLIER_LINE, value.length), US_ASCII);
-            boolean earlier = start.startsWith(EARLIER) && start.length() == EARLIER_LINE;
-            int end = earlier ? value.length : Math.max(0, value.length - CHECKSUM);
-            byte[] record = Arrays.copyOfRange(value, earlier ? EARLIER_LINE : 0, end);
-            String found = earlier
-                    ? start.substring(EARLIER.length(), EARLIER_LINE - 1)
-                    : HexFormat.of().formatHex(value, end, value.length);
-            String needed = HexFormat.of().formatHex(checksum(record));
-            if (!found.equals(needed)) {
-                throw new InvalidLeaseRecordException(
-                        key, "value in etcd", shown(value) + " with checksum " + found, "checksum " + needed);
-            }
-            return record;
-        }
-
-        private static String shown(byte[] value) {
-            String text = new String(value, 0, Math.min(SHOWN, value.length), US_ASCII);
-            return "'" + text.replaceAll("[^\\x20-\\x7e]", "?") + "'";
-        }
-    }
-
-    /**
-     * Watches of single keys, each a stream that its server ends when it has no leader. When a stream ends, for whatever reason, jetcd's
-     * own repetition is stopped and the key is watched again after a pause that grows to {@link #LONGEST_PAUSE}: from the revision that
-     * follows the last one seen, or from now if that was compacted or the server has gone back behind it. Each time a stream is live
-     * it tells so, as a change may have been missed. Hints come on gRPC's threads.
-     */
-    static final class Watches implements AutoCloseable {
-
-        private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-        private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
-
-        private final EtcdConnection connection;
-        private final ProviderContext context;
-
-        /** Opens and ends streams, because both take jetcd's lock. Its thread ends when idle; after {@link #close} the caller's does the work. */
-        private final ThreadPoolExecutor worker;
-
-        private final Set<KeyWatch> open = ConcurrentHashMap.newKeySet();
-
-        Watches(EtcdConnection connection, ProviderContext context) {
-            this.connection = connection;
-            this.context = context;
-            this.worker = new ThreadPoolExecutor(
-                    1,
-                    1,
-                    1,
-                    TimeUnit.SECONDS,
-                    new LinkedBlockingQueue<>(),
-                    new ThreadFactoryBuilder()
-                            .setNameFormat("leasehold-etcd-watch")
-                            .setDaemon(true)
-                            .build(),
-                    (task, closed) -> task.run());
-            worker.allowCoreThreadTimeOut(true);
-        }
-
-        /** Gives each value that is written. The hint comes when a change may have been missed, and when the key was deleted. */
-        Watch watch(ByteSequence path, Consumer<KeyValue> onPut, Runnable onHint) {
-            KeyWatch watch = new KeyWatch(path, onPut, onHint);
-            open.add(watch);
-            worker.execute(watch::open);
-            return watch;
-        }
-
-        @Override
-        public void close() {
-            worker.shutdown();
-            open.forEach(KeyWatch::close);
-        }
-
-        /** One key, over any number of streams. */
-        private final class KeyWatch implements Watch {
-            private final ByteSequence path;
-            private final Consumer<KeyValue> onPut;
-            private final Runnable onHint;
-
-            /** The number of the present stream. What an earlier one still tells is ignored. */
-            private int present;
-
-            private @Nullable Watcher watcher;
-            private LeaseScheduler.Timer timer = () -> {};
-            private Duration pause = FIRST_PAUSE;
-            private long nextRevision;
-            private volatile boolean isClosed;
-
-            KeyWatch(ByteSequence path, Consumer<KeyValue> onPut, Runnable onHint) {
-                this.path = path;
-                this.onPut = onPut;
-                this.onHint = onHint;
-            }
-
-            private void open() {
-                int stream;
-                long from;
-                synchronized (this) {
-                    if (isClosed || worker.isShutdown()) {
-                        return;
-                    }
-                    stream = ++present;
-                    from = nextRevision;
-                }
-                Client client = connection.client();
-                WatchOption option = WatchOption.builder()
-                        .withRevision(from)
-                        .withCreateNotify(true)
-                        .withRequireLeader(true)
-                        .build();
-                Consumer<Throwable> onError = failure -> {
-                    LOG.debug("a watch of etcd ended", failure);
-                    connection.failed(client, failure);
-                    ended(stream, EtcdErrors.isCompacted(failure));
-                };
-                try {
-                    Watcher opened = client.getWatchClient()
-                            .watch(
-                                    path,
-                                    option,
-                                    io.etcd.jetcd.Watch.listener(
-                                            response -> told(stream, from, response),
-                                            onError,
-                                            () -> ended(stream, false)));
-                    synchronized (this) {
-                        if (!isClosed && stream == present) {
-                            watcher = opened;
-                            return;
-                        }
-                    }
-                    opened.close(); // the stream has ended already
-                } catch (RuntimeException e) {
-                    onError.accept(e);
-                }
-            }
-
-            private void told(int stream, long from, WatchResponse response) {
-                connection.answered();
-                if (response.isCreatedNotify()) {
-                    long revision = response.getHeader().getRevision();
-                    if (revision < from - 1) {
-                        ended(stream, true); // the server has lost what we have seen
-                        return;
-                    }
-                    synchronized (this) {
-                        pause = FIRST_PAUSE;
-                        nextRevision = Math.max(from, revision + 1);
-                    }
-                    tell(onHint);
-                }
-                for (WatchEvent event : response.getEvents()) {
-                    synchronized (this) {
-                        nextRevision = event.getKeyValue().getModRevision() + 1;
-                    }
-                    tell(
-                            event.getEventType() == WatchEvent.EventType.PUT
-                                    ? () -> onPut.accept(event.getKeyValue())
-                                    : onHint);
-                }
-            }
-
-            private void tell(Runnable change) {
-                if (!isClosed) {
-                    change.run();
-                }
-            }
-
-            /** The server ended the stream, or jetcd did. If what follows the last revision is lost, the next stream begins with now. */
-            private void ended(int stream, boolean isRevisionLost) {
-                Watcher ending;
-                synchronized (this) {
-                    if (isClosed || stream != present) {
-                        return;
-                    }
-                    present++;
-                    ending = watcher;
-                    watcher = null;
-                    nextRevision = isRevisionLost ? 0 : nextRevision;
-                    Duration wait = pause.multipliedBy(
-                                    90 + ThreadLocalRandom.current().nextInt(20))
-                            .dividedBy(100);
-                    pause = pause.multipliedBy(2).compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : LONGEST_PAUSE;
-                    timer = context.scheduler().schedule(() -> worker.execute(this::open), wait);
-                }
-                if (ending != null) {
-                    ending.close();
-                }
-            }
-
-            @Override
-            public void close() {
-                Watcher ending;
-                synchronized (this) {
-                    isClosed = true;
-                    timer.cancel();
-                    ending = watcher;
-                    watcher = null;
-                }
-                open.remove(this);
-                if (ending != null) {
-                    worker.execute(ending::close);
-                }
-            }
-        }
     }
 }

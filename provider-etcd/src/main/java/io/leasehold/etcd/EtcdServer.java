@@ -55,7 +55,7 @@ final class EtcdServer {
     record Findings(long cluster, int batchSize, Map<Capability, String> missing, Faults faults, Quota quota) {}
 
     /** No record is ever stored under the empty key, so the questions are about it. */
-    EtcdServer(EtcdConnection connection, EtcdRecordStore.Namespace namespace, Duration timeout) {
+    EtcdServer(EtcdConnection connection, Namespace namespace, Duration timeout) {
         this.connection = connection;
         this.probe = namespace.path("");
         this.timeout = timeout;

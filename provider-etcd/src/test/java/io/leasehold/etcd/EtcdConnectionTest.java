@@ -64,7 +64,7 @@ class EtcdConnectionTest {
                     .target("ip:///127.0.0.1:" + proxy.address().getPort())
                     .interceptor(log),
             LeaseClock.system());
-    private final EtcdRecordStore.Namespace namespace = new EtcdRecordStore.Namespace("test");
+    private final Namespace namespace = new Namespace("test");
     private final EtcdRecordStore store = new EtcdRecordStore(
             connection,
             namespace,

@@ -56,15 +56,15 @@ final class EtcdData {
     /** As another program would that keeps the form of the value. */
     private static void rewrite(InetSocketAddress server, String key, UnaryOperator<String> change) {
         change(server, key, bytes -> {
-            String record = new String(EtcdRecordStore.Value.read(key, bytes), StandardCharsets.UTF_8);
-            return EtcdRecordStore.Value.of(change.apply(record).getBytes(StandardCharsets.UTF_8));
+            String record = new String(Value.read(key, bytes), StandardCharsets.UTF_8);
+            return Value.of(change.apply(record).getBytes(StandardCharsets.UTF_8));
         });
     }
 
     static void change(InetSocketAddress server, String key, UnaryOperator<byte[]> change) {
         try (Client client = client(server)) {
             KV kv = client.getKVClient();
-            ByteSequence path = new EtcdRecordStore.Namespace("leasehold").path(key);
+            ByteSequence path = new Namespace("leasehold").path(key);
             byte[] before = kv.get(path)
                     .get(10, TimeUnit.SECONDS)
                     .getKvs()

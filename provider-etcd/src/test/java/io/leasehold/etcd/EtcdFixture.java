@@ -7,13 +7,14 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.KitTime;
-import io.leasehold.tck.LeaseProviderFixture;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /** One etcd for all tests of a class, behind a proxy of each test's own. */
-final class EtcdFixture implements LeaseProviderFixture {
+final class EtcdFixture implements ServerProcessFixture {
 
     private final EtcdNode node;
     private final FaultProxy proxy;
@@ -75,23 +76,8 @@ final class EtcdFixture implements LeaseProviderFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        node.process().pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        node.process().resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        node.process().restart();
-    }
-
-    @Override
-    public void killBackend() {
-        node.process().killAndRestart();
+    public ServerProcess process() {
+        return node.process();
     }
 
     @Override

@@ -61,7 +61,7 @@ class EtcdQuotaTest {
                 "--backend-batch-interval=1h",
                 "--backend-batch-limit=50");
         client = EtcdData.client(node.address());
-        provider = EtcdProvider.over(client).open();
+        provider = EtcdLeases.using(client).open();
     }
 
     @AfterEach
@@ -109,7 +109,7 @@ class EtcdQuotaTest {
                         + " Set --auto-compaction-retention=1h.");
         grant("held");
         long revision = client.getKVClient()
-                .get(new EtcdRecordStore.Namespace("leasehold").path("held"))
+                .get(new Namespace("leasehold").path("held"))
                 .get(10, TimeUnit.SECONDS)
                 .getHeader()
                 .getRevision();

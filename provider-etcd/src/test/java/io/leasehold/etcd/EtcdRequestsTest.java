@@ -58,7 +58,7 @@ class EtcdRequestsTest {
     @BeforeEach
     void open() {
         client = log.client(node.address());
-        provider = EtcdProvider.over(client).open();
+        provider = EtcdLeases.using(client).open();
         log.sinceLast();
     }
 
@@ -91,7 +91,7 @@ class EtcdRequestsTest {
         assertThat(log.sinceLast()).containsExactly("Range", "Txn", "Range", "Txn");
         release(guard);
         log.sinceLast();
-        try (WriteLeaseProvider other = EtcdProvider.over(client).open()) {
+        try (WriteLeaseProvider other = EtcdLeases.using(client).open()) {
             log.sinceLast();
             grant(other, "fresh", guard.token().generation());
             assertThat(log.sinceLast()).containsExactly("Range", "Txn");
@@ -110,7 +110,7 @@ class EtcdRequestsTest {
     void acquireAfterSomebodyElseWasThereLearnsFromTheRefusal() throws Exception {
         LeaseGuard mine = grant(provider, "moved", 0);
         release(mine);
-        try (WriteLeaseProvider other = EtcdProvider.over(client).open()) {
+        try (WriteLeaseProvider other = EtcdLeases.using(client).open()) {
             LeaseGuard theirs = grant(other, "moved", 1);
             other.release(new ReleaseRequest(theirs.key(), theirs.leaseId()), TIMEOUT);
         }
@@ -158,7 +158,7 @@ class EtcdRequestsTest {
             grant(provider, "listed-" + i, 0);
         }
         try (WriteLeaseProvider other =
-                EtcdProvider.over(client).namespace("other/part").open()) {
+                EtcdLeases.using(client).namespace("other/part").open()) {
             grant(other, "listed-0", 0);
             assertThat(other.admin().orElseThrow().list(prefix, TIMEOUT)).hasSize(1);
         }

@@ -60,15 +60,15 @@ class EtcdSettingsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "/", "a/", "/a", "a//b", "a/rec/b", "rec", "a b", "a\tb", "ä"})
     void aNamespaceThatCouldMeetAnotherIsRefused(String name) {
-        assertThatThrownBy(() -> new EtcdRecordStore.Namespace(name))
+        assertThatThrownBy(() -> new Namespace(name))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("namespace is '" + name + "'");
     }
 
     @Test
     void aNamespaceHasAtMost128Characters() {
-        assertThat(new EtcdRecordStore.Namespace("n".repeat(128)).name()).hasSize(128);
-        assertThatThrownBy(() -> new EtcdRecordStore.Namespace("n".repeat(129)))
+        assertThat(new Namespace("n".repeat(128)).name()).hasSize(128);
+        assertThatThrownBy(() -> new Namespace("n".repeat(129)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("128");
     }

@@ -19,14 +19,13 @@ class EtcdValueTest {
 
     @Test
     void theChecksumAddsFourBytesToTheRecord() {
-        assertThat(EtcdRecordStore.Value.of(bytes("123456789"))).isEqualTo(bytes("123456789\u00e3\u0006\u0092\u0083"));
-        assertThat(EtcdRecordStore.Value.read(KEY, EtcdRecordStore.Value.of(bytes("123456789"))))
-                .isEqualTo(bytes("123456789"));
+        assertThat(Value.of(bytes("123456789"))).isEqualTo(bytes("123456789\u00e3\u0006\u0092\u0083"));
+        assertThat(Value.read(KEY, Value.of(bytes("123456789")))).isEqualTo(bytes("123456789"));
     }
 
     @Test
     void aValueOfAnEarlierVersionIsRead() {
-        assertThat(EtcdRecordStore.Value.read(KEY, bytes("leasehold-etcd 1 crc32c=e3069283\n123456789")))
+        assertThat(Value.read(KEY, bytes("leasehold-etcd 1 crc32c=e3069283\n123456789")))
                 .isEqualTo(bytes("123456789"));
     }
 
@@ -42,7 +41,7 @@ class EtcdValueTest {
                 "12345678\u00e3\u0006\u0092\u0083"
             })
     void r13_4_anythingElseIsNamed(String value) {
-        assertThatThrownBy(() -> EtcdRecordStore.Value.read(KEY, bytes(value)))
+        assertThatThrownBy(() -> Value.read(KEY, bytes(value)))
                 .isInstanceOf(InvalidLeaseRecordException.class)
                 .hasMessageContaining("value in etcd")
                 .hasMessageContaining("checksum");

@@ -43,11 +43,10 @@ class EtcdWatchesTest {
     private final LeaseScheduler scheduler = LeaseClock.system().newScheduler("test-timer");
     private final EtcdConnection connection = EtcdConnection.to(
             Client.builder().target("ip:///127.0.0.1:" + proxy.address().getPort()), LeaseClock.system());
-    private final EtcdRecordStore.Watches watches =
-            new EtcdRecordStore.Watches(connection, ProviderContext.of(LeaseClock.system(), scheduler));
+    private final Watches watches = new Watches(connection, ProviderContext.of(LeaseClock.system(), scheduler));
     private final Client direct = EtcdData.client(node.address());
     private final String key = UUID.randomUUID().toString();
-    private final ByteSequence path = new EtcdRecordStore.Namespace("test").path(key);
+    private final ByteSequence path = new Namespace("test").path(key);
     private final Seen seen = new Seen();
 
     /** What a watch told. */
@@ -97,8 +96,8 @@ class EtcdWatchesTest {
         return direct.getKVClient()
                 .put(
                         path,
-                        ByteSequence.from(EtcdRecordStore.Value.of(
-                                RecordCodec.encode(TestRecords.record(key, Integer.toString(value))))))
+                        ByteSequence.from(
+                                Value.of(RecordCodec.encode(TestRecords.record(key, Integer.toString(value))))))
                 .get(10, TimeUnit.SECONDS)
                 .getHeader()
                 .getRevision();

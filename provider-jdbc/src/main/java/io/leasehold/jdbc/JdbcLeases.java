@@ -1,7 +1,6 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.Capability;
-import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
@@ -9,6 +8,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.sql.DriverManager;
 import java.time.Duration;
@@ -20,8 +20,7 @@ import javax.sql.DataSource;
  * Opens a provider on the {@link DataSource} that the application has already.
  *
  * <pre>{@code
- * WriteLeaseProvider provider = JdbcLeases.in(dataSource).open();
- * LeaseClient leases = LeaseClient.builder().provider(provider).open();
+ * LeaseClient leases = LeaseClient.builder().provider(JdbcLeases.using(dataSource)).open();
  * }</pre>
  *
  * <p>The provider takes a connection for each request, on a thread of its own. So a lease is never part of the application's transaction.
@@ -31,7 +30,7 @@ import javax.sql.DataSource;
  *
  * <p>Not thread-safe.
  */
-public final class JdbcLeases {
+public final class JdbcLeases implements ProviderBuilder {
 
     static final ProviderTraits TRAITS = ProviderTraits.of(
                     Duration.ofMillis(500),
@@ -63,8 +62,19 @@ public final class JdbcLeases {
     }
 
     /** Starts with a source of connections, such as a pool. The provider closes each connection after a request, and never the source. */
-    public static JdbcLeases in(DataSource database) {
+    public static JdbcLeases using(DataSource database) {
         return new JdbcLeases(database::getConnection, true);
+    }
+
+    /**
+     * The former name.
+     *
+     * @deprecated use {@link #using}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // the annotation is no dependency
+    public static JdbcLeases in(DataSource database) {
+        return using(database);
     }
 
     /** Opens connections itself, and keeps them. The URL is the driver's, without its properties. */
@@ -109,19 +119,13 @@ public final class JdbcLeases {
     }
 
     /**
-     * Opens the provider on the machine's clock, and creates the table if it is missing. Blocks for at most ten seconds.
+     * Opens the provider, and creates the table if it is missing. Blocks for at most ten seconds.
      *
      * @return a provider that the caller closes, after the clients that use it
      * @throws UnsafeBackendException if the table is missing and cannot be created; the message has the statement that creates it
      * @throws LeaseUnavailableException if the database does not answer
      */
-    public WriteLeaseProvider open() {
-        LeaseClock clock = LeaseClock.system();
-        return open(
-                ProviderContext.of(clock, clock.newScheduler("leasehold-jdbc-unused"))); // has no thread before a task
-    }
-
-    /** Opens the provider on the clock of a context; otherwise as {@link #open()}. */
+    @Override
     public WriteLeaseProvider open(ProviderContext context) {
         JdbcRecordStore store = connect(context);
         RecordStoreProvider provider = RecordStoreProvider.over(store, context)

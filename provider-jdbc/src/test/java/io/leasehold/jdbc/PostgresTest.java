@@ -75,7 +75,7 @@ class PostgresTest {
     @Test
     void aLeaseIsNoPartOfTheApplicationsTransaction() throws Exception {
         Pool pool = new Pool();
-        try (WriteLeaseProvider provider = JdbcLeases.in(pool).open();
+        try (WriteLeaseProvider provider = JdbcLeases.using(pool).open();
                 LeaseClient leases = LeaseClient.builder().provider(provider).open();
                 Connection application = pool.getConnection()) {
             try (Lease held = leases.acquire("transaction", LONG)) {
@@ -93,7 +93,7 @@ class PostgresTest {
     @Test
     void aFreeKeyCostsOneRequest() throws Exception {
         Pool pool = new Pool();
-        try (WriteLeaseProvider provider = JdbcLeases.in(pool).open();
+        try (WriteLeaseProvider provider = JdbcLeases.using(pool).open();
                 LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("cheap", LONG).close();
             int before = pool.given.get();

@@ -1,6 +1,8 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.tck.FaultProxy;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -8,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** A server that the tests of a class share, behind a proxy of each test's own. */
-final class ServerFixture extends SqlFixture {
+final class ServerFixture extends SqlFixture implements ServerProcessFixture {
 
     private final SqlServer server;
     private final FaultProxy proxy;
@@ -50,23 +52,8 @@ final class ServerFixture extends SqlFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        server.process().pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        server.process().resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        server.process().restart();
-    }
-
-    @Override
-    public void killBackend() {
-        server.process().killAndRestart();
+    public ServerProcess process() {
+        return server.process();
     }
 
     @Override

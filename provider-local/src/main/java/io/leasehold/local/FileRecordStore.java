@@ -1,49 +1,32 @@
 package io.leasehold.local;
 
 import io.leasehold.Durations;
-import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
 import io.leasehold.local.LeaseDirectory.Action;
 import io.leasehold.local.RecordFile.Entry;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.spi.DaemonThreads;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.ClosedWatchServiceException;
-import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.StandardWatchEventKinds;
-import java.nio.file.WatchEvent;
-import java.nio.file.WatchKey;
-import java.nio.file.WatchService;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,7 +47,6 @@ final class FileRecordStore implements RecordStore {
     private static final Logger LOG = LoggerFactory.getLogger(FileRecordStore.class);
     private static final int THREADS = 8;
     private static final Duration THREAD_IDLE = Duration.ofSeconds(5);
-    private static final Duration MUTEX_RETRY = Duration.ofMillis(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     private final LeaseDirectory directory;
@@ -88,14 +70,10 @@ final class FileRecordStore implements RecordStore {
             LeaseDirectory directory, Durability durability, HolderWitness witness, Consumer<String> onWatchLoss) {
         this.directory = directory;
         this.durability = durability;
-        this.io = new ScheduledThreadPoolExecutor(THREADS, task -> {
-            Thread thread = new Thread(task, "leasehold-file-io");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.io = new ScheduledThreadPoolExecutor(THREADS, DaemonThreads.named("leasehold-file-io"));
         io.setKeepAliveTime(THREAD_IDLE.toMillis(), TimeUnit.MILLISECONDS);
         io.allowCoreThreadTimeOut(true);
-        this.watch = new DirectoryWatch(witness, onWatchLoss);
+        this.watch = new DirectoryWatch(directory, io, witness, onWatchLoss);
     }
 
     @Override
@@ -324,242 +302,6 @@ final class FileRecordStore implements RecordStore {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    /**
-     * A caller's wait for what an I/O thread does for it. The caller may be interrupted or run out of time at any moment; the I/O
-     * thread goes on. One bit decides between the two: if the caller gives up first, nothing is changed any more, and if the thread is first, the
-     * outcome of giving up is unknown.
-     */
-    static final class IoCall<T> {
-
-        private final String what;
-        private final AtomicBoolean isDecided = new AtomicBoolean();
-        private final CompletableFuture<T> answer = new CompletableFuture<>();
-
-        /** A call that errors name as {@code what}. */
-        IoCall(String what) {
-            this.what = what;
-        }
-
-        /** Runs the action, and again after a moment while it gives nothing because another process holds the mutex. */
-        void run(Action<Optional<T>> action, ScheduledExecutorService io) {
-            try {
-                Optional<T> result = action.run();
-                result.ifPresent(answer::complete);
-                if (result.isEmpty() && !isDecided.get()) {
-                    Future<?> unused = io.schedule(() -> run(action, io), MUTEX_RETRY.toNanos(), TimeUnit.NANOSECONDS);
-                }
-            } catch (IOException | DirectoryIteratorException | RejectedExecutionException e) {
-                String message = what + " failed: " + e;
-                answer.completeExceptionally(
-                        isDecided.get() // if the caller gave up, he does not hear of this
-                                ? new LeaseOutcomeUnknownException(message, e)
-                                : new LeaseUnavailableException(message, e));
-            } catch (RuntimeException | Error e) {
-                answer.completeExceptionally(e);
-            }
-        }
-
-        /** Announces that the next step changes something; false if nobody waits for it any more. */
-        boolean commit() {
-            return isDecided.compareAndSet(false, true);
-        }
-
-        T await(Duration timeout) throws InterruptedException {
-            try {
-                if (Thread.interrupted()) {
-                    throw new InterruptedException(what);
-                }
-                return answer.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
-            } catch (InterruptedException e) {
-                isDecided.set(true);
-                throw e;
-            } catch (TimeoutException e) {
-                String message = what + " got no answer within " + Durations.text(timeout);
-                throw isDecided.compareAndSet(false, true)
-                        ? new LeaseUnavailableException(message)
-                        : new LeaseOutcomeUnknownException(message);
-            } catch (ExecutionException e) {
-                throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e.getCause());
-            }
-        }
-    }
-
-    /**
-     * Tells who waits for a key that its file was written: at once for writes of this store, by the operating system for those of others. Where the
-     * system cannot push, or stops to, it says so once and goes on with the former. Also tells when the holder's process has ended.
-     */
-    private final class DirectoryWatch {
-
-        /** How long a death can go unnoticed, besides the time that a look takes. */
-        private static final Duration DEATH_PERIOD = Duration.ofMillis(200);
-
-        private final Map<Path, List<Waiter>> waiters = new ConcurrentHashMap<>();
-        private final HolderWitness witness;
-        private final Consumer<String> onLoss;
-        private @Nullable WatchService service;
-        private boolean isListening;
-        private @Nullable Future<?> looking;
-
-        /** {@code onLoss} gets the reason if the system cannot push, now or later. */
-        private DirectoryWatch(HolderWitness witness, Consumer<String> onLoss) {
-            this.witness = witness;
-            this.onLoss = onLoss;
-            try {
-                WatchService opened = directory.path().getFileSystem().newWatchService();
-                service = opened;
-                if (opened.getClass().getSimpleName().startsWith("Polling")) {
-                    throw new IOException("this platform's directory watch polls every few seconds");
-                }
-                // shows that the system can push. More than the rare deletions would wake two threads for each write
-                // while nobody waits
-                directory.path().register(opened, StandardWatchEventKinds.ENTRY_DELETE);
-            } catch (IOException | UnsupportedOperationException e) {
-                isListening = true; // there is nothing to listen to
-                lost(e);
-            }
-        }
-
-        private void lost(Exception cause) {
-            onLoss.accept("directory " + directory.path() + " cannot be watched: " + cause.getMessage());
-        }
-
-        private Watch begin(String key, Changes changes) {
-            Waiter waiter = new Waiter(key, changes);
-            synchronized (this) {
-                if (service != null && !isListening) {
-                    isListening = true;
-                    listen(service);
-                }
-                waiters.computeIfAbsent(waiter.file, absent -> new CopyOnWriteArrayList<>())
-                        .add(waiter);
-                if (looking == null) {
-                    long period = DEATH_PERIOD.toNanos();
-                    looking = io.scheduleWithFixedDelay(this::lookForDeaths, period, period, TimeUnit.NANOSECONDS);
-                }
-            }
-            waiter.fire();
-            return waiter;
-        }
-
-        private void listen(WatchService opened) {
-            try {
-                // a file that is written in place is modified; a rename over it is a creation on Linux
-                directory
-                        .path()
-                        .register(opened, StandardWatchEventKinds.ENTRY_CREATE, StandardWatchEventKinds.ENTRY_MODIFY);
-                Thread thread = new Thread(() -> dispatchAll(opened), "leasehold-file-watch");
-                thread.setDaemon(true);
-                thread.start();
-            } catch (IOException e) {
-                lost(e);
-            } catch (ClosedWatchServiceException e) {
-                LOG.debug("the store is closed, so that nothing is pushed any more");
-            }
-        }
-
-        private void dispatchAll(WatchService opened) {
-            try {
-                WatchKey key;
-                do {
-                    key = opened.take();
-                    key.pollEvents().forEach(this::dispatch);
-                } while (key.reset());
-                onLoss.accept("the watched directory was removed");
-                waiters.keySet().forEach(this::changed);
-            } catch (ClosedWatchServiceException | InterruptedException e) {
-                LOG.debug("the directory watch ends"); // nobody else knows this thread, so both mean close()
-            }
-        }
-
-        private void dispatch(WatchEvent<?> event) {
-            if (event.kind() == StandardWatchEventKinds.OVERFLOW) {
-                waiters.keySet().forEach(this::changed);
-            } else {
-                changed(directory.path().resolve((Path) event.context()));
-            }
-        }
-
-        /** Tells who waits for that file. */
-        private void changed(Path file) {
-            waiters.getOrDefault(file, List.of()).forEach(Waiter::fire);
-        }
-
-        /** Looks at each process once, whatever the number of keys it holds. */
-        private void lookForDeaths() {
-            Map<String, Boolean> gone = new HashMap<>();
-            waiters.values().forEach(all -> all.forEach(waiter -> waiter.lookForDeath(gone)));
-        }
-
-        private void close() {
-            waiters.clear();
-            try {
-                if (service != null) {
-                    service.close();
-                }
-            } catch (IOException e) {
-                LOG.warn("closing the directory watch failed", e);
-            }
-        }
-
-        /** Somebody who waits for a key. */
-        private final class Waiter implements Watch {
-            private final String key;
-            private final Path file;
-            private final Changes changes;
-            private Optional<String> process = Optional.empty();
-            private volatile boolean isStale = true;
-            private volatile boolean hasEnded;
-
-            private Waiter(String key, Changes changes) {
-                this.key = key;
-                this.file = directory.record(key);
-                this.changes = changes;
-            }
-
-            private void fire() {
-                isStale = true;
-                if (!hasEnded) {
-                    changes.mayHaveChanged();
-                }
-            }
-
-            /** Reads the record only after it changed. */
-            private void lookForDeath(Map<String, Boolean> gone) {
-                try {
-                    if (isStale) {
-                        isStale = false;
-                        process = directory
-                                .read(key)
-                                .map(found -> stored(found).record())
-                                .filter(LeaseRecord::namesLease)
-                                .flatMap(LeaseRecord::process);
-                    }
-                    if (!hasEnded
-                            && process.isPresent()
-                            && gone.computeIfAbsent(process.get(), witness::isProvablyGone)) {
-                        process = Optional.empty();
-                        changes.mayHaveChanged();
-                    }
-                } catch (IOException | RuntimeException e) {
-                    isStale = true;
-                    LOG.debug("whether the holder of '{}' is gone cannot be told", key, e);
-                }
-            }
-
-            @Override
-            public void close() {
-                hasEnded = true;
-                synchronized (DirectoryWatch.this) {
-                    waiters.computeIfPresent(file, (same, all) -> all.remove(this) && all.isEmpty() ? null : all);
-                    if (waiters.isEmpty() && looking != null) {
-                        looking.cancel(false);
-                        looking = null;
-                    }
-                }
-            }
         }
     }
 }

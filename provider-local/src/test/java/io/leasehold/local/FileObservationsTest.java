@@ -2,7 +2,6 @@ package io.leasehold.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.local.FileProviderFactory.FileObservations;
 import io.leasehold.testing.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.local.FileRecordStore.IoCall;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -4,11 +4,13 @@ import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.Deadline;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisException;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 
 /**
@@ -43,6 +45,15 @@ final class Failure extends Exception {
         Throwable cause = error.getCause();
         boolean isWrapped = error instanceof ExecutionException || error instanceof CompletionException;
         this.reason = isWrapped && cause != null ? cause : error;
+    }
+
+    /** Blocks until the driver answers, or throws why it did not. */
+    static <T> T await(Deadline deadline, Future<T> answer) throws InterruptedException, Failure {
+        try {
+            return deadline.await(answer);
+        } catch (RuntimeException e) {
+            throw new Failure(e);
+        }
     }
 
     /** The driver has no connection, so the command is not sent. */

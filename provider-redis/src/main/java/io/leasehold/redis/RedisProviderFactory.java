@@ -154,7 +154,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
 
     @Override
     public final Set<Capability> capabilities() {
-        return RedisProviderBuilder.TRAITS.capabilities();
+        return RedisLeases.TRAITS.capabilities();
     }
 
     @Override
@@ -166,7 +166,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
         }
         Optional<Tls> tls = scheme.equals("rediss") ? Optional.of(Tls.required(given)) : Tls.of(given);
         return ContainerThreads.clean(
-                () -> RedisProviderBuilder.open(servers(given, tls, context), given, context),
+                () -> RedisLeases.open(servers(given, tls, context), given, context),
                 () -> InternalThreadLocalMap.getIfSet() != null,
                 FastThreadLocal::removeAll);
     }

@@ -17,6 +17,7 @@ import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.redis.RedisProviderFactory.ServerClock;
 import io.leasehold.redis.Server.Answer;
 import io.leasehold.redis.Server.Call;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.LeaseRules.Moment;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
@@ -357,11 +358,13 @@ final class RedisRecordStore implements RecordStore {
                 if (left.isEmpty()) {
                     return Optional.empty();
                 }
-                KeyScanCursor<String> page = deadline.await(left.element()
-                        .connection(deadline)
-                        .async()
-                        .scan(cursor, matching)
-                        .toCompletableFuture());
+                KeyScanCursor<String> page = Failure.await(
+                        deadline,
+                        left.element()
+                                .connection(deadline)
+                                .async()
+                                .scan(cursor, matching)
+                                .toCompletableFuture());
                 cursor = page.isFinished() ? ScanCursor.INITIAL : page;
                 if (page.isFinished()) {
                     left.remove();
@@ -377,7 +380,8 @@ final class RedisRecordStore implements RecordStore {
     @Override
     public Optional<Instant> time(Duration timeout) throws InterruptedException, Failure {
         Deadline deadline = new Deadline(timeout, clock);
-        List<byte[]> time = deadline.await(
+        List<byte[]> time = Failure.await(
+                deadline,
                 servers.all().get(0).connection(deadline).async().time().toCompletableFuture());
         return Optional.of(Instant.ofEpochSecond(Long.parseLong(new String(time.get(0), UTF_8)))
                 .plus(Long.parseLong(new String(time.get(1), UTF_8)), ChronoUnit.MICROS));

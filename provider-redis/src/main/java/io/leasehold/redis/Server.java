@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.spi.ServerLife;
+import io.leasehold.spi.Deadline;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.RedisURI;
@@ -125,7 +126,7 @@ final class Server {
         RedisFuture<Long> replicated = by.equals(grants) && needed > 0 ? waitFor(needed, redis, deadline) : null;
         Answer answer;
         try {
-            answer = heard(by, Answer.of(deadline.await(script.toCompletableFuture()), needed));
+            answer = heard(by, Answer.of(Failure.await(deadline, script.toCompletableFuture()), needed));
         } catch (Failure e) {
             if (e.isUnknownScript() && call.byDigest()) {
                 return send(by, new Call(call.name(), call.arguments(), false), needed, deadline);
@@ -149,7 +150,8 @@ final class Server {
     private Answer confirmed(Answer answer, RedisFuture<Long> replicated, Deadline deadline)
             throws InterruptedException, Failure {
         try {
-            int arrived = deadline.await(replicated.toCompletableFuture()).intValue();
+            int arrived =
+                    Failure.await(deadline, replicated.toCompletableFuture()).intValue();
             return new Answer(true, null, "", 0, answer.replicas(), arrived);
         } catch (Failure e) {
             if (!e.isRefusedToUser()) {
@@ -248,11 +250,11 @@ final class Server {
                 throws InterruptedException, Failure {
             CompletableFuture<StatefulRedisConnection<String, byte[]>> attempt = attempt();
             try {
-                StatefulRedisConnection<String, byte[]> connection = deadline.await(attempt);
+                StatefulRedisConnection<String, byte[]> connection = Failure.await(deadline, attempt);
                 if (isSilentFor(SILENCE)) {
                     // a proxy may have forgotten the connection without telling either side; any answer will do
                     CompletionStage<Boolean> answer = connection.async().ping().handle((pong, refused) -> true);
-                    boolean unused = deadline.atMost(PING).await(answer.toCompletableFuture());
+                    boolean unused = Failure.await(deadline.atMost(PING), answer.toCompletableFuture());
                     heard();
                 }
                 return attempt;

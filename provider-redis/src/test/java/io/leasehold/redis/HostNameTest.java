@@ -79,7 +79,7 @@ class HostNameTest {
     }
 
     private Opened open() {
-        return Opened.with(RedisProviderBuilder.on(driver, URI).namespace("tck"));
+        return Opened.with(RedisLeases.using(driver, URI).namespace("tck"));
     }
 
     /** From now on, the replica hears nothing of the master. */

@@ -48,7 +48,7 @@ final class Opened implements AutoCloseable {
         return new Opened(context -> WriteLeaseProviderFactory.open(ProviderSettings.parse(uri), context));
     }
 
-    static Opened with(RedisProviderBuilder builder) {
+    static Opened with(RedisLeases builder) {
         return new Opened(builder::open);
     }
 

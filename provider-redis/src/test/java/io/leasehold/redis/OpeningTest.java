@@ -209,8 +209,7 @@ class OpeningTest {
                 .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
                 .build());
         try (StatefulRedisConnection<String, String> mine = client.connect()) {
-            try (Opened onClient =
-                    Opened.with(RedisProviderBuilder.on(client, uri).namespace("a"))) {
+            try (Opened onClient = Opened.with(RedisLeases.using(client, uri).namespace("a"))) {
                 onClient.release(onClient.acquire("orders"));
             }
             assertThat(mine.sync().ping()).isEqualTo("PONG");
@@ -226,7 +225,7 @@ class OpeningTest {
         RedisURI uri = RedisURI.create("127.0.0.1", 1);
         RedisClient client = RedisClient.create(uri);
         try {
-            assertThatThrownBy(() -> RedisProviderBuilder.on(client, uri))
+            assertThatThrownBy(() -> RedisLeases.using(client, uri))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("REJECT_COMMANDS");
         } finally {

@@ -7,14 +7,15 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
 import io.leasehold.tck.FaultProxy;
-import io.leasehold.tck.LeaseProviderFixture;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /** A redis-server of its own per test with {@code appendfsync always}, behind a proxy, with a clock and a disk that can fail. */
-final class RedisFixture implements LeaseProviderFixture {
+final class RedisFixture implements ServerProcessFixture {
 
     private final Shim shim;
     private final RedisServer server;
@@ -64,23 +65,8 @@ final class RedisFixture implements LeaseProviderFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        server.process().pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        server.process().resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        server.process().restart();
-    }
-
-    @Override
-    public void killBackend() {
-        server.process().killAndRestart();
+    public ServerProcess process() {
+        return server.process();
     }
 
     /** What was not forced to the disk is lost. */

@@ -17,7 +17,6 @@ import java.util.function.Function;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.services.s3.DelegatingS3Client;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
@@ -45,24 +44,20 @@ public final class S3ProviderFactory extends RecordStoreFactory {
         this(S3ProviderFactory::open);
     }
 
-    private S3ProviderFactory(Function<ProviderSettings, S3Client> clients) {
+    S3ProviderFactory(Function<ProviderSettings, S3Client> clients) {
         super("s3", Capability.SURVIVES_RESTART, Capability.SURVIVES_POWER_LOSS, Capability.SURVIVES_FAILOVER);
         this.clients = clients;
     }
 
     /**
-     * Sends the requests through a client of the application, which is never closed. Does not block.
+     * The former name of the entry point.
      *
-     * @param existing any; its retries of writes are switched off for these requests
-     * @param uri as {@code s3://bucket/folder}, without {@code region} and {@code endpoint}
-     * @return for {@code LeaseClient.builder().provider(...)}
+     * @deprecated use {@link S3Leases#using}
      */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // the annotation is no dependency
     public static ProviderOpener over(S3Client existing, String uri) {
-        S3Client shared = new DelegatingS3Client(existing) {
-            @Override
-            public void close() {}
-        };
-        return context -> new S3ProviderFactory(unused -> shared).create(ProviderSettings.parse(uri), context);
+        return S3Leases.using(existing, uri);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
+import io.leasehold.spi.DaemonThreads;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Iterator;
@@ -79,11 +80,7 @@ final class S3RecordStore implements RecordStore {
     private final ObjectNames names;
     private final Optional<Duration> redDbTtl;
     private final ParallelRequests batches = new ParallelRequests(AT_A_TIME, "leasehold-s3-batch", LeaseClock.system());
-    private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "leasehold-s3");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("leasehold-s3"));
 
     /**
      * Sends nothing yet.

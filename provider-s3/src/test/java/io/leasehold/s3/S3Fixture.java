@@ -1,13 +1,15 @@
 package io.leasehold.s3;
 
 import io.leasehold.tck.FaultProxy;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import io.leasehold.tck.StoreFixture;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.function.UnaryOperator;
 
 /** A server that the tests of a class share, behind a proxy of each test's own. */
-final class S3Fixture extends StoreFixture {
+final class S3Fixture extends StoreFixture implements ServerProcessFixture {
 
     private final S3Server server;
     private final FaultProxy proxy;
@@ -39,23 +41,8 @@ final class S3Fixture extends StoreFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        server.process().pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        server.process().resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        server.process().restart();
-    }
-
-    @Override
-    public void killBackend() {
-        server.process().killAndRestart();
+    public ServerProcess process() {
+        return server.process();
     }
 
     @Override

@@ -105,7 +105,7 @@ class S3ProviderTest {
     void theApplicationsClientStaysOpen() throws Exception {
         try (S3Client s3 = server.client()) {
             try (LeaseClient leases = LeaseClient.builder()
-                    .provider(S3ProviderFactory.over(s3, "s3://test/jobs"))
+                    .provider(S3Leases.using(s3, "s3://test/jobs"))
                     .open()) {
                 leases.acquire("report", LONG).close();
             }

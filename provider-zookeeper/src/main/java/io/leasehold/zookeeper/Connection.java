@@ -3,14 +3,12 @@ package io.leasehold.zookeeper;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.DaemonThreads;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.ZooKeeper;
@@ -60,9 +58,7 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
 
     /** If a server stands still, closing takes until its connection times out. Nobody waits for that long. */
     private static void close(CuratorFramework curator) {
-        Thread closing = new Thread(curator::close, "leasehold-zookeeper-close");
-        closing.setDaemon(true);
-        closing.start();
+        Thread closing = DaemonThreads.start("leasehold-zookeeper-close", curator::close);
         try {
             closing.join(CLOSING.toMillis());
         } catch (InterruptedException e) {
@@ -76,32 +72,9 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
         }
     }
 
-    /** When a call has to end. Counts the machine's time: threads and sockets know no other, whatever clock the leases use. */
-    record Deadline(Duration timeout, long startNanos) {
-
-        static Deadline after(Duration timeout) {
-            return new Deadline(timeout, LeaseClock.system().nanoTime());
-        }
-
-        /** Zero or less when the deadline has passed. */
-        private long leftNanos() {
-            return timeout.toNanos() - (LeaseClock.system().nanoTime() - startNanos);
-        }
-
-        boolean isOver() {
-            return leftNanos() <= 0;
-        }
-
-        /** Waits for an answer. {@link Requests} can read the {@link CompletionException} that this throws in place of one. */
-        <T> T await(CompletableFuture<T> answer) throws InterruptedException {
-            try {
-                return answer.get(leftNanos(), TimeUnit.NANOSECONDS);
-            } catch (ExecutionException e) {
-                throw new CompletionException(e.getCause());
-            } catch (TimeoutException e) {
-                throw new CompletionException(new TimeoutException("no answer within " + Durations.text(timeout)));
-            }
-        }
+    /** Counts the machine's time: threads and sockets know no other, whatever clock the leases use. */
+    static Deadline deadline(Duration timeout) {
+        return new Deadline(timeout, LeaseClock.system());
     }
 
     /** The client of the present session, connected or not. */
@@ -133,9 +106,10 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
             // waits inside the client, until a request came through or was given up
             CountDownLatch answered = new CountDownLatch(1);
             zk.exists("/", false, (code, path, ctx, stat) -> answered.countDown(), null);
-            boolean inTime = answered.await(deadline.leftNanos(), TimeUnit.NANOSECONDS);
+            boolean inTime = answered.await(deadline.left().toNanos(), TimeUnit.NANOSECONDS);
             if (inTime && zk.getState() != States.CONNECTED) {
-                TimeUnit.NANOSECONDS.sleep(Math.min(PAUSE.toNanos(), deadline.leftNanos()));
+                TimeUnit.NANOSECONDS.sleep(
+                        Math.min(PAUSE.toNanos(), deadline.left().toNanos()));
             }
             zk = current();
         }

@@ -21,7 +21,7 @@ import org.apache.zookeeper.data.ACL;
 /**
  * Leases in ZooKeeper: {@code zookeeper://host1:2181,host2:2181/path?namespace=prod}. One persistent znode per key ever used holds
  * the record; sessions and ephemeral znodes decide nothing. An application that has a client of its own uses
- * {@link ZooKeeperProvider}.
+ * {@link ZooKeeperLeases}.
  */
 public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory {
 
@@ -75,7 +75,7 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
 
     @Override
     public Set<Capability> capabilities() {
-        return ZooKeeperProvider.TRAITS.capabilities();
+        return ZooKeeperLeases.TRAITS.capabilities();
     }
 
     @Override
@@ -83,7 +83,7 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
         Layout layout = layout(settings);
         CuratorFramework client = newClient(settings);
         client.start();
-        return ZooKeeperProvider.open(
+        return ZooKeeperLeases.open(
                 Connection.owned(client), layout, acl(settings), settings.get(CONNECT_TIMEOUT), context);
     }
 

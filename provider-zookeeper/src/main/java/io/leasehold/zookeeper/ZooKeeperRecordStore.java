@@ -9,8 +9,8 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
-import io.leasehold.zookeeper.Connection.Deadline;
 import io.leasehold.zookeeper.Requests.Read;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -19,7 +19,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -40,16 +39,10 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.OpResult.CreateResult;
 import org.apache.zookeeper.OpResult.SetDataResult;
-import org.apache.zookeeper.WatchedEvent;
-import org.apache.zookeeper.Watcher;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compares and sets persistent znodes, one per key. Nothing else of ZooKeeper is relied on: neither sessions nor ephemeral znodes nor
@@ -65,7 +58,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ZooKeeperRecordStore implements RecordStore {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperRecordStore.class);
     private static final int MAILBOXES = 256;
 
     /** As a condition, ZooKeeper takes this data version for "any". Nevertheless most servers count through it (ZOOKEEPER-4743). */
@@ -85,7 +77,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     final Connection connection;
     private final Layout layout;
     private final List<ACL> acl;
-    private final Watches watches = new Watches();
+    private final Watches watches;
     private final String mailbox = Integer.toString(ThreadLocalRandom.current().nextInt(MAILBOXES));
     private final Map<String, List<Changes>> waiting = new ConcurrentHashMap<>();
     private final AtomicBoolean isMailboxWatched = new AtomicBoolean();
@@ -97,6 +89,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     /** Closes the connection when it is closed. {@link #prepare} comes first. */
     ZooKeeperRecordStore(Connection connection, Layout layout, List<ACL> acl) {
         this.connection = connection;
+        this.watches = new Watches(connection);
         this.layout = layout;
         this.acl = acl;
     }
@@ -143,7 +136,7 @@ final class ZooKeeperRecordStore implements RecordStore {
 
     private Written write(String key, Duration timeout, Request request) throws InterruptedException {
         String what = "writing '" + key + "'";
-        Deadline deadline = Deadline.after(timeout);
+        Deadline deadline = Connection.deadline(timeout);
         ZooKeeper zk = connected(what, deadline);
         try {
             return Written.as(request.send(zk, deadline));
@@ -309,7 +302,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     /** A read changes nothing, so it is sent again on the next connection while there is time. */
     private <T> T ask(String what, Duration timeout, Function<ZooKeeper, CompletableFuture<T>> question)
             throws InterruptedException {
-        Deadline deadline = Deadline.after(timeout);
+        Deadline deadline = Connection.deadline(timeout);
         while (true) {
             ZooKeeper zk = connected(what, deadline);
             catchUp(zk);
@@ -459,7 +452,7 @@ final class ZooKeeperRecordStore implements RecordStore {
      */
     Map<Capability, String> prepare(Duration timeout) throws InterruptedException {
         String what = "opening " + layout.root();
-        Deadline deadline = Deadline.after(timeout);
+        Deadline deadline = Connection.deadline(timeout);
         while (true) {
             ZooKeeper zk = connection.connected(what, deadline);
             try {
@@ -552,129 +545,6 @@ final class ZooKeeperRecordStore implements RecordStore {
                 throw e;
             }
             return true;
-        }
-    }
-
-    /**
-     * Keeps one persistent watch per znode, shared by all who want to know of it. ZooKeeper's client sets the watch again when it reconnects
-     * within a session. It loses the events in between, so each reconnection is a hint. In a new session, and where a watch could not be
-     * set, the next request of the store sets it (rule 9.4).
-     *
-     * <p>Hints come on the client's event thread, which also brings the answers to requests. So a hint must not wait for one.
-     */
-    private final class Watches {
-        private final Map<String, ZnodeWatch> watches = new HashMap<>();
-        private volatile @Nullable ZooKeeper watching;
-        private volatile boolean isIncomplete;
-
-        Watch add(String path, Runnable mayHaveChanged) {
-            AtomicBoolean hasEnded = new AtomicBoolean();
-            Runnable hint = () -> {
-                if (!hasEnded.get()) {
-                    mayHaveChanged.run();
-                }
-            };
-            boolean isFirst;
-            synchronized (this) {
-                ZnodeWatch watch = watches.computeIfAbsent(path, ZnodeWatch::new);
-                isFirst = watch.hints.isEmpty();
-                watch.hints.add(hint);
-                if (isFirst) {
-                    try {
-                        watch.set(connection.current());
-                    } catch (LeaseUnavailableException e) {
-                        isIncomplete = true;
-                    }
-                }
-            }
-            if (!isFirst) {
-                hint.run(); // the watch is set already
-            }
-            return () -> {
-                hasEnded.set(true);
-                remove(path, hint);
-            };
-        }
-
-        private synchronized void remove(String path, Runnable hint) {
-            ZnodeWatch watch = watches.get(path);
-            if (watch != null && watch.hints.remove(hint) && watch.hints.isEmpty()) {
-                watches.remove(path);
-                watch.unset();
-            }
-        }
-
-        /** Called with each client that is used. Sets the watches that are not set on it. */
-        void keepUp(ZooKeeper zk) {
-            if (zk == watching && !isIncomplete) {
-                return;
-            }
-            synchronized (this) {
-                watching = zk;
-                isIncomplete = false;
-                watches.values().stream().filter(watch -> watch.setOn != zk).forEach(watch -> watch.set(zk));
-            }
-        }
-
-        synchronized void close() {
-            watches.values().forEach(ZnodeWatch::unset);
-            watches.clear();
-        }
-
-        private final class ZnodeWatch implements Watcher {
-            private final String path;
-            private final List<Runnable> hints = new CopyOnWriteArrayList<>();
-
-            /** The client that the watch is set on, or is being set on. Guarded by the monitor of all watches, as are the methods that use it. */
-            private @Nullable ZooKeeper setOn;
-
-            private ZnodeWatch(String path) {
-                this.path = path;
-            }
-
-            private void set(ZooKeeper zk) {
-                setOn = zk;
-                Future<?> unused = Requests.watch(zk, path, this).whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        hints.forEach(Runnable::run);
-                    } else {
-                        LOG.debug("{} is not watched", path, failure);
-                        lost(zk);
-                    }
-                });
-            }
-
-            private void unset() {
-                if (setOn != null) {
-                    Future<?> unused = Requests.unwatch(setOn, path);
-                }
-            }
-
-            private void lost(@Nullable ZooKeeper zk) {
-                synchronized (Watches.this) {
-                    if (setOn == zk) {
-                        setOn = null;
-                        isIncomplete = true;
-                    }
-                }
-            }
-
-            @Override
-            public void process(WatchedEvent event) {
-                switch (event.getType()) {
-                    case None -> {
-                        if (event.getState() == KeeperState.SyncConnected) {
-                            hints.forEach(Runnable::run);
-                        }
-                    }
-                    case NodeChildrenChanged -> {} // a waiter has joined beside the record
-                    case DataWatchRemoved, ChildWatchRemoved, PersistentWatchRemoved -> {
-                        lost(setOn); // by us, or by another user of the same client
-                        hints.forEach(Runnable::run);
-                    }
-                    default -> hints.forEach(Runnable::run);
-                }
-            }
         }
     }
 }

@@ -43,7 +43,7 @@ class SessionTest {
     void aLeaseOutlivesTheSessionItWasGrantedIn() throws Exception {
         try (CuratorFramework curator = curator();
                 WriteLeaseProvider provider =
-                        ZooKeeperProvider.over(curator).namespace(namespace).open(Opened.context());
+                        ZooKeeperLeases.using(curator).namespace(namespace).open(Opened.context());
                 LeaseClient leases = LeaseClient.builder().provider(provider).open();
                 Lease lease = leases.tryAcquire(LeaseSpec.of("k").ttl(TTL)).orElseThrow()) {
             long session = zooKeeperOf(curator).getSessionId();
@@ -65,7 +65,7 @@ class SessionTest {
     void aFrameworkThatWasHandedInIsNotClosedAndKeepsNoWatchOfOurs() throws Exception {
         try (CuratorFramework curator = curator()) {
             WriteLeaseProvider provider =
-                    ZooKeeperProvider.over(curator).namespace(namespace).open(Opened.context());
+                    ZooKeeperLeases.using(curator).namespace(namespace).open(Opened.context());
             try (LeaseClient leases = LeaseClient.builder().provider(provider).open();
                     Lease lease = leases.acquire("k")) {
                 leases.watch(lease.key(), record -> {});
@@ -80,7 +80,7 @@ class SessionTest {
     @Test
     void theNamespaceOfAFrameworkIsTheParentOfOurs() throws Exception {
         try (CuratorFramework curator = curator();
-                WriteLeaseProvider provider = ZooKeeperProvider.over(curator.usingNamespace("app-" + namespace))
+                WriteLeaseProvider provider = ZooKeeperLeases.using(curator.usingNamespace("app-" + namespace))
                         .namespace("leases")
                         .open(Opened.context())) {
             assertThat(provider.traits().capabilities()).isNotEmpty();
@@ -92,7 +92,7 @@ class SessionTest {
     @Test
     void aFrameworkThatIsNotStartedIsRefused() {
         CuratorFramework idle = CuratorFrameworkFactory.newClient("127.0.0.1:1", new RetryForever(10));
-        assertThatThrownBy(() -> ZooKeeperProvider.over(idle))
+        assertThatThrownBy(() -> ZooKeeperLeases.using(idle))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("LATENT");
     }
@@ -101,14 +101,14 @@ class SessionTest {
     void aPlainClientIsNotClosedAndItsEndIsNamed() throws Exception {
         ZooKeeper zk = Opened.admin(SERVER);
         WriteLeaseProvider provider =
-                ZooKeeperProvider.over(zk).namespace(namespace).open(Opened.context());
+                ZooKeeperLeases.using(zk).namespace(namespace).open(Opened.context());
         try (LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("k").close();
         }
         provider.close();
         assertThat(zk.getState()).isEqualTo(States.CONNECTED);
         try (WriteLeaseProvider next =
-                        ZooKeeperProvider.over(zk).namespace(namespace).open(Opened.context());
+                        ZooKeeperLeases.using(zk).namespace(namespace).open(Opened.context());
                 LeaseClient leases = LeaseClient.builder().provider(next).open()) {
             zk.close();
             assertThatThrownBy(() -> leases.tryAcquire("k"))

@@ -196,7 +196,7 @@ class StartUpTest {
             org.awaitility.Awaitility.await()
                     .atMost(Opened.SOON)
                     .until(() -> modest.getState() == ZooKeeper.States.CONNECTEDREADONLY);
-            assertThatThrownBy(() -> ZooKeeperProvider.over(modest)
+            assertThatThrownBy(() -> ZooKeeperLeases.using(modest)
                             .connectTimeout(Duration.ofSeconds(1))
                             .open(Opened.context()))
                     .isInstanceOf(LeaseUnavailableException.class)

@@ -6,13 +6,14 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.KitTime;
-import io.leasehold.tck.LeaseProviderFixture;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.zookeeper.Version;
 
 /** Keys of its own on one server that all tests share, behind a proxy. Expiry is observed on each client's clock. */
-final class ZooKeeperFixture implements LeaseProviderFixture {
+final class ZooKeeperFixture implements ServerProcessFixture {
 
     private final TestServer server;
     private final KitTime time;
@@ -60,23 +61,8 @@ final class ZooKeeperFixture implements LeaseProviderFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        server.process().pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        server.process().resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        server.process().restart();
-    }
-
-    @Override
-    public void killBackend() {
-        server.process().killAndRestart();
+    public ServerProcess process() {
+        return server.process();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.tck;
 
+import io.leasehold.spi.DaemonThreads;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
@@ -19,11 +20,7 @@ final class ConcurrentStart {
 
     private static final long TIMEOUT_SECONDS = 60;
 
-    private static final ExecutorService THREADS = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, THREAD_NAME);
-        thread.setDaemon(true);
-        return thread;
-    });
+    private static final ExecutorService THREADS = Executors.newCachedThreadPool(DaemonThreads.named(THREAD_NAME));
 
     private ConcurrentStart() {}
 

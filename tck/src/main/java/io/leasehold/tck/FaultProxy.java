@@ -1,6 +1,7 @@
 package io.leasehold.tck;
 
 import io.leasehold.Durations;
+import io.leasehold.spi.DaemonThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -62,7 +63,7 @@ public final class FaultProxy implements AutoCloseable {
     private final InetSocketAddress server;
     private final Framing framing;
     private final ServerSocket listener;
-    private final Thread acceptor = new Thread(this::accept, "tck-proxy-accept");
+    private final Thread acceptor = DaemonThreads.of("tck-proxy-accept", this::accept);
     private final Set<Connection> open = ConcurrentHashMap.newKeySet();
     private final Set<Direction> cut = EnumSet.noneOf(Direction.class);
     private final Map<Direction, Delay> delays = new EnumMap<>(Direction.class);
@@ -90,7 +91,6 @@ public final class FaultProxy implements AutoCloseable {
     /** Opens a proxy for a protocol whose messages are told apart, so that {@link #hold} and {@link #drop} get whole ones. */
     public static FaultProxy to(InetSocketAddress server, Framing framing) {
         FaultProxy proxy = Kit.unchecked(() -> new FaultProxy(server, framing));
-        proxy.acceptor.setDaemon(true);
         proxy.acceptor.start();
         return proxy;
     }
@@ -255,22 +255,19 @@ public final class FaultProxy implements AutoCloseable {
         }
 
         private void start(Direction direction, Work work) {
-            Thread thread = new Thread(
-                    () -> {
-                        try {
-                            work.run();
-                        } catch (IOException e) {
-                            if (direction == Direction.TO_CLIENT) {
-                                ended(); // a client that has gone does not take back what it sent
-                            } else {
-                                reset();
-                            }
-                        } catch (InterruptedException e) {
-                            reset();
-                        }
-                    },
-                    "tck-proxy-" + direction);
-            thread.setDaemon(true);
+            Thread thread = DaemonThreads.of("tck-proxy-" + direction, () -> {
+                try {
+                    work.run();
+                } catch (IOException e) {
+                    if (direction == Direction.TO_CLIENT) {
+                        ended(); // a client that has gone does not take back what it sent
+                    } else {
+                        reset();
+                    }
+                } catch (InterruptedException e) {
+                    reset();
+                }
+            });
             threads.add(thread);
             thread.start();
             if (isReset) {

@@ -31,7 +31,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestMethodOrder(TckExtension.StoreFirst.class)
 @Tag("tck")
 public abstract class LeaseProviderTck
-        implements StoreRules, CoreRules, FencingRules, LifeRules, RaceRules, ProgressRules, FaultRules, LimitRules {
+        implements StoreRules,
+                CoreRules,
+                FencingRules,
+                LifeRules,
+                RaceRules,
+                ProgressRules,
+                FaultRules,
+                LeakRules,
+                BadInputRules,
+                CapabilityRules {
 
     /** What the tests work with; a new one for each test. */
     Kit kit;

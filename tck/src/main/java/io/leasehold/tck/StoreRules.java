@@ -204,7 +204,7 @@ interface StoreRules {
     default void s6_eachKeyGetsItsOwnRecordBack(Kit kit) {
         KitStore store = kit.store();
         List<LeaseRecord> records = new ArrayList<>();
-        LimitRules.hostileNames().forEach(name -> records.add(full(store, kit.key(name))));
+        BadInputRules.hostileNames().forEach(name -> records.add(full(store, kit.key(name))));
         LeaseRecord record = full(store, kit.key("largest"));
         int room = RecordCodec.MAX_BYTES - RecordCodec.encode(record).length;
         records.add(record.toBuilder().process("pid 1" + "x".repeat(room)).build());

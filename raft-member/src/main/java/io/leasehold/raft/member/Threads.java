@@ -1,5 +1,6 @@
 package io.leasehold.raft.member;
 
+import io.leasehold.spi.DaemonThreads;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -11,10 +12,7 @@ final class Threads {
     private Threads() {}
 
     static Thread start(String name, Runnable task) {
-        Thread thread = new Thread(task, "leasehold-raft-" + name);
-        thread.setDaemon(true);
-        thread.start();
-        return thread;
+        return DaemonThreads.start("leasehold-raft-" + name, task);
     }
 
     /** Runs tasks one after the other. After its end, it ignores them. */

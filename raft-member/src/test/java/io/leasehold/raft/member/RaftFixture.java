@@ -8,8 +8,8 @@ import io.leasehold.raft.Stores;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.tck.FaultProxy;
-import io.leasehold.tck.LeaseProviderFixture;
 import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcessFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** One member in a JVM of its own, behind a proxy; shared by the tests of a class. */
-final class RaftFixture implements LeaseProviderFixture {
+final class RaftFixture implements ServerProcessFixture {
 
     private final Server server;
 
@@ -85,23 +85,8 @@ final class RaftFixture implements LeaseProviderFixture {
     }
 
     @Override
-    public void pauseBackend() {
-        server.process.pause();
-    }
-
-    @Override
-    public void resumeBackend() {
-        server.process.resume();
-    }
-
-    @Override
-    public void restartBackend() {
-        server.process.restart();
-    }
-
-    @Override
-    public void killBackend() {
-        server.process.killAndRestart();
+    public ServerProcess process() {
+        return server.process;
     }
 
     @Override

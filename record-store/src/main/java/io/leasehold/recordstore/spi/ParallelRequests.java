@@ -4,6 +4,7 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Answers;
+import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -44,11 +45,12 @@ public final class ParallelRequests implements AutoCloseable {
         this.most = most;
         this.clock = clock;
         this.threads = new ThreadPoolExecutor(
-                most, most, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    Thread thread = new Thread(task, threadName);
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                most,
+                most,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.named(threadName));
         threads.allowCoreThreadTimeOut(true);
     }
 

@@ -2,7 +2,6 @@ package io.leasehold.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.client.Housekeeping.CheckpointHook;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;

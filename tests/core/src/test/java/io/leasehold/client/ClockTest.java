@@ -83,7 +83,7 @@ class ClockTest {
     @Test
     void aRestoreFromACheckpointEndsEveryLease() {
         Lease lease = bench.acquire("a");
-        ((Engine) bench.client).loseAll();
+        ((Engine) bench.client).restoredFromCheckpoint();
         assertThat(lease.isHeld()).isFalse();
         assertThat(bench.acquire("b").isHeld()).isTrue();
     }

@@ -8,7 +8,6 @@ import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.ProviderTraits;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;

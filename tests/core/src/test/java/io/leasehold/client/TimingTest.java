@@ -3,7 +3,6 @@ package io.leasehold.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.LeaseSpec;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;

@@ -8,7 +8,6 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
-import io.leasehold.client.ValidityClock.Timing;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;

@@ -12,7 +12,7 @@ enum Mutant {
     NO_POLL_AT_THE_TIMEOUT("client/WaitQueue.java", "isNotified = plan.isNotified();", ""),
     NOBODY_WAITS_OUT_A_DEAD_HOLDER("client/SilentHolder.java", "if (isPlausible ||", "if (true ||"),
     LOST_LEASE_FREED_AT_ONCE(
-            "client/Engine.java",
+            "client/HeldLeases.java",
             "(reason == LossReason.FENCED || isNeverReleased) && lease.timing.lockDelay().isZero()",
             "true"),
     SESSION_CHECKS_NO_RECORD("recordstore/OwnSession.java", "if (!asked.isEmpty()) {", "if (false) {"),
@@ -21,13 +21,13 @@ enum Mutant {
     TURN_COUNTED_FROM_ITS_NOTIFICATION(
             "client/Acquirer.java",
             "isSoon ? inQueue.awaiting() :",
-            "true ? new Attempt(inQueue.caller, inQueue.request.withTurn(Turn.AWAIT), engine.clock.start()) :"),
-    WINDOW_WITHOUT_MARGIN("client/ValidityClock.java", "(long) (usable * margin)", "(long) (usable * 0.01)"),
+            "true ? new Attempt(inQueue.caller, inQueue.request.withTurn(Turn.AWAIT), clock.start()) :"),
+    WINDOW_WITHOUT_MARGIN("client/Timing.java", "(long) (usable * margin)", "(long) (usable * 0.01)"),
     SUSPEND_NOT_NOTICED("client/ValidityClock.java", "Math.abs(drift) <= window.threshold() ? left :", "true ? left :"),
     WINDOW_COUNTED_FROM_THE_ANSWER(
             "client/KeepAlive.java",
             "ValidityWindow.of(sent, lease.timing",
-            "ValidityWindow.of(engine.clock.start(), lease.timing"),
+            "ValidityWindow.of(clock.start(), lease.timing"),
     CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL(
             "recordstore/Memory.java",
             "record.lasts().plus(HEAD_START",

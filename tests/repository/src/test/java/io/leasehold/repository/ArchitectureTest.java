@@ -13,6 +13,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.leasehold.spi.ProviderBuilder;
+import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +109,27 @@ class ArchitectureTest {
                     .dependOnClassesThat()
                     .resideInAnyPackage(forbidden));
         }
+    }
+
+    @Test
+    void everyProviderHasAnEntryPointOfTheSameShape() {
+        assertThat(OURS.get(ProviderBuilder.class).getSubclasses())
+                .allMatch(entry -> entry.getSimpleName().endsWith("Leases"))
+                .allMatch(entry -> Stream.of(entry.reflect().getMethods())
+                        .anyMatch(
+                                method -> method.getName().equals("using") && Modifier.isStatic(method.getModifiers())))
+                .extracting(JavaClass::getPackageName)
+                .hasSameElementsAs(PROVIDERS);
+    }
+
+    @Test
+    void thePartsOfTheClientDoNotKnowTheEngine() {
+        check(noClasses()
+                .that()
+                .haveNameNotMatching(CLIENT + "\\.Engine(Builder)?(\\$.*)?")
+                .should()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName(CLIENT + ".Engine"));
     }
 
     @Test

@@ -19,14 +19,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the guide shows, runs: all code and all commands. {@code build/shown} runs the commands of one chapter, which starts members. */
+/** What the guide shows, runs: all code and all commands. The chapter that starts members is left to the release tier. */
 @Timeout(900)
 class GuideTest {
 
     private static final Path GUIDE = Path.of("../../docs/guide");
     private static final Path OPERATORS_DAY = GUIDE.resolve("7-operators-day.md");
     private static final Pattern ALERT_LINK = Pattern.compile("runbook_url: \\S+/docs/guide/7-operators-day.md#(\\S+)");
-    private static final Pattern COMMANDS = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
 
     @TempDir
     Path directory;
@@ -70,7 +69,7 @@ class GuideTest {
         }
     }
 
-    /** Runs all blocks in one shell, as a reader does: a later block needs the variables of an earlier one. */
+    /** With the command line of this build. */
     private void requireCommandsRun(Path chapter) throws Exception {
         Path leasehold = directory.resolve("leasehold");
         Files.writeString(
@@ -81,17 +80,11 @@ class GuideTest {
                                 .collect(Collectors.joining(" "))
                         + " \"$@\"\n");
         assertThat(leasehold.toFile().setExecutable(true)).isTrue();
-        String script = COMMANDS.matcher(Files.readString(chapter))
-                .results()
-                .map(block -> block.group(1))
-                .collect(Collectors.joining());
         Path output = directory.resolve("output");
-        ProcessBuilder shell = new ProcessBuilder("bash", "-e", "-x", "-c", script)
-                .directory(directory.toFile())
+        ProcessBuilder shell = new ProcessBuilder(
+                        "../../build/shown", "--in", directory.toString(), "docs/guide/" + chapter.getFileName())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        shell.environment().put("XDG_STATE_HOME", directory + "/state");
-        shell.environment().remove("LEASEHOLD_PROVIDER");
         int exitCode = shell.start().waitFor();
         assertThat(exitCode)
                 .as("%s", Files.readString(output, StandardCharsets.UTF_8))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderOpener;
-import io.leasehold.redis.RedisProviderBuilder;
+import io.leasehold.redis.RedisLeases;
 import io.leasehold.tck.Certificates;
 import io.leasehold.tck.ServerProcess;
 import io.lettuce.core.ClientOptions;
@@ -107,7 +107,7 @@ class RedisTest {
 
         @Bean
         ProviderOpener leaseProvider(RedisClient redisClient, RedisURI redisUri) {
-            return RedisProviderBuilder.on(redisClient, redisUri)::open;
+            return RedisLeases.using(redisClient, redisUri);
         }
     }
 

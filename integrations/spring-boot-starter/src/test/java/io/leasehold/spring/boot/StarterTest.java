@@ -282,7 +282,7 @@ class StarterTest {
 
         @Bean
         ProviderOpener leaseProvider(DataSource database) {
-            return JdbcLeases.in(database)::open;
+            return JdbcLeases.using(database);
         }
     }
 

@@ -1,0 +1,66 @@
+package io.leasehold.client;
+
+import io.leasehold.LeaseClient;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a task when the process is restored from a checkpoint (rule 11.3), if the JDK or a library offers that. Found by reflection, so that nothing
+ * depends on it.
+ */
+final class CheckpointHook {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+
+    private volatile Runnable onRestore;
+
+    /** The registry holds resources weakly; this keeps ours for as long as the client lives. */
+    private final @Nullable Object resource;
+
+    CheckpointHook(ClassLoader loader, Runnable onRestore) {
+        this.onRestore = onRestore;
+        Object registered = register(loader, "jdk.crac");
+        this.resource = registered != null ? registered : register(loader, "org.crac");
+    }
+
+    /** Whether restores are told to this process at all. */
+    boolean isRegistered() {
+        return resource != null;
+    }
+
+    /** The client is closed; a later restore concerns it no more. */
+    void forget() {
+        onRestore = () -> {};
+    }
+
+    private @Nullable Object register(ClassLoader loader, String library) {
+        try {
+            Class<?> resourceType = Class.forName(library + ".Resource", true, loader);
+            Class<?> contextType = Class.forName(library + ".Context", true, loader);
+            Object proxy = Proxy.newProxyInstance(
+                    loader, new Class<?>[] {resourceType}, (self, method, arguments) -> switch (method.getName()) {
+                        case "afterRestore" -> {
+                            onRestore.run();
+                            yield null;
+                        }
+                        case "hashCode" -> System.identityHashCode(self);
+                        case "equals" -> System.identityHashCode(self) == System.identityHashCode(arguments[0]);
+                        case "toString" -> "Leasehold's checkpoint hook";
+                        default -> null;
+                    });
+            Object context = Class.forName(library + ".Core", true, loader)
+                    .getMethod("getGlobalContext")
+                    .invoke(null);
+            contextType.getMethod("register", resourceType).invoke(context, proxy);
+            return proxy;
+        } catch (ClassNotFoundException e) {
+            LOG.trace("{} is not there", library, e);
+        } catch (NoSuchMethodException | IllegalAccessException | InvocationTargetException e) {
+            LOG.warn("{} is there but cannot be used: after a restore, leases end by their clock only", library, e);
+        }
+        return null;
+    }
+}

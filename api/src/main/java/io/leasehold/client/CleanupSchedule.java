@@ -1,0 +1,95 @@
+package io.leasehold.client;
+
+import io.leasehold.Capability;
+import io.leasehold.Durations;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseAdmin.Forgotten;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseException;
+import io.leasehold.ProviderTraits;
+import io.leasehold.spi.CleanupProgress;
+import java.time.Duration;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides when a client deletes the records of keys that nobody uses. */
+final class CleanupSchedule {
+
+    static final Duration SHORTEST_RETENTION = Duration.ofHours(1);
+    static final Duration DEFAULT_RETENTION = Duration.ofDays(30);
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final Duration DAY = Duration.ofDays(1);
+
+    private final ProviderConnection provider;
+    private final ClientThreads threads;
+    private final ValidityClock clock;
+    private final RandomGenerator random;
+    private final Duration retention;
+    private volatile @Nullable Long cleanedNanos;
+
+    CleanupSchedule(
+            ProviderConnection provider,
+            ClientThreads threads,
+            ValidityClock clock,
+            RandomGenerator random,
+            Duration retention) {
+        this.provider = provider;
+        this.threads = threads;
+        this.clock = clock;
+        this.random = random;
+        this.retention = retention;
+    }
+
+    /** The schedule ends with the client's threads. */
+    void start() {
+        ProviderTraits traits = provider.traits();
+        if (traits.capabilities().contains(Capability.FORGETS_KEYS)
+                || traits.withdrawn().containsKey(Capability.FORGETS_KEYS)) { // perhaps not connected yet
+            cleanLater();
+        }
+    }
+
+    /**
+     * Looks after an hour, or two, whether another client has deleted old keys within the last day. So short-lived clients never do it, one of many
+     * does, and clients that start together do not look together.
+     */
+    private void cleanLater() {
+        Duration pause = HOUR.plusSeconds((long) (HOUR.toSeconds() * random.nextDouble()));
+        threads.requestAfter(pause, () -> clean(false));
+    }
+
+    /** Where the store tells no ages, the first pass only begins to observe the leases and sessions of dead clients. The second deletes them. */
+    private void clean(boolean isSecondPass) {
+        try {
+            if (provider.traits().capabilities().contains(Capability.FORGETS_KEYS) && (isSecondPass || isDue())) {
+                Forgotten forgotten = provider.admin().orElseThrow().forget("", retention, DAY);
+                if (forgotten.keys() > 0) {
+                    LOG.info("forgot {} keys that nobody has used for {}", forgotten.keys(), Durations.text(retention));
+                }
+                if (!isSecondPass && !forgotten.retryAfter().isZero()) {
+                    Duration pause = Durations.min(HOUR, forgotten.retryAfter().plusSeconds(1));
+                    threads.requestAfter(pause, () -> clean(true));
+                    return;
+                }
+                cleanedNanos = clock.nanoTime();
+            }
+        } catch (LeaseException e) {
+            LOG.info("keys that nobody uses could not be forgotten; trying again in an hour: {}", e.toString());
+        } catch (InterruptedException e) {
+            return; // the client is closed
+        }
+        cleanLater();
+    }
+
+    private boolean isDue() throws InterruptedException {
+        Long cleaned = cleanedNanos;
+        return (cleaned == null || clock.nanoTime() - cleaned >= DAY.toNanos())
+                && provider.inspect(LeaseAdmin.CLEANUP)
+                        .map(cleanup -> CleanupProgress.isDue(cleanup, retention, clock.wallTime()))
+                        .orElse(true);
+    }
+}

@@ -1,0 +1,140 @@
+package io.leasehold.client;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseId;
+import io.leasehold.LossReason;
+import io.leasehold.client.ValidityClock.ValidityWindow;
+import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The leases that a client holds. Takes each in when it is granted, and tells everybody concerned when it ends. */
+final class HeldLeases {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+
+    private final Map<LeaseId, HeldLease> leases = new ConcurrentHashMap<>();
+    private final ClientThreads threads;
+    private final ValidityClock clock;
+    private final OpenCalls calls;
+    private final LeakDetector leaks;
+    private final KeepAlive keepAlive;
+    private final Releaser releaser;
+
+    HeldLeases(
+            ClientThreads threads,
+            ValidityClock clock,
+            OpenCalls calls,
+            LeakDetector leaks,
+            KeepAlive keepAlive,
+            Releaser releaser) {
+        this.threads = threads;
+        this.clock = clock;
+        this.calls = calls;
+        this.leaks = leaks;
+        this.keepAlive = keepAlive;
+        this.releaser = releaser;
+    }
+
+    /** The back end granted a key. Its heartbeats begin when the application gets the lease: a grant that nobody takes ends by itself. */
+    HeldLease granted(PendingAcquire caller, LeaseGuard guard, ValidityWindow window) {
+        HeldLease lease = new HeldLease(caller.spec, caller.timing, guard, window, clock, this::ended);
+        KeyCache.granted(guard.leaseId());
+        leases.put(guard.leaseId(), lease);
+        threads.emit(() -> {
+            long now = clock.nanoTime();
+            Duration waited = Duration.ofNanos(now - caller.calledAt);
+            return new LeaseEvent.Granted(lease.fence, guard.holder(), window.deadline(), waited, now);
+        });
+        if (calls.isClosing()) {
+            releaser.giveBack(lease);
+            calls.requireNotClosed();
+        }
+        keepAlive.watchExpiry(lease);
+        return lease;
+    }
+
+    /** Gives the lease to the application, and starts its heartbeats. */
+    Lease handle(HeldLease lease, PendingAcquire caller) {
+        keepAlive.start(lease);
+        HeldLease.Handle handle = new HeldLease.Handle(lease, releaser);
+        leaks.track(handle, lease, caller.callSite);
+        return handle;
+    }
+
+    private void ended(HeldLease lease, LossReason reason) {
+        long now = clock.nanoTime();
+        Duration heldFor = Duration.ofNanos(now - lease.grantedAt);
+        leases.remove(lease.fence.leaseId());
+        KeyCache.ended(lease.fence.leaseId());
+        keepAlive.stop(lease);
+        synchronized (lease) { // so that the end is the last that the listeners hear of it
+            threads.addEvent(() -> reason == LossReason.RESIGNED
+                    ? new LeaseEvent.Released(lease.fence, heldFor, now)
+                    : new LeaseEvent.Lost(lease.fence, reason, heldFor, now));
+        }
+        threads.deliverEvents();
+        lease.tellEnded(threads::complete);
+        if (reason != LossReason.RESIGNED && !lease.isForgotten) {
+            LOG.warn(
+                    "lost the lease of '{}' with token {}: {}; {}",
+                    lease.fence.key(),
+                    lease.fence.token(),
+                    reason,
+                    whatToCheck(reason));
+        }
+        // the work of a lost lease may still run, so its key waits for the release. But an old writer must not block a
+        // failover (rule 4.3)
+        boolean isNeverReleased = lease.isForgotten;
+        if ((reason == LossReason.FENCED || isNeverReleased)
+                && lease.timing.lockDelay().isZero()) {
+            releaser.releaseLost(lease, Duration.ZERO);
+        }
+    }
+
+    private static String whatToCheck(LossReason reason) {
+        return switch (reason) {
+            case EXPIRED ->
+                "no heartbeat was confirmed in time; check the server, the network, and long pauses of this process";
+            case TAKEN_OVER ->
+                "somebody else was granted the key; check for a revocation, and for long pauses of this machine";
+            case FENCED -> "a higher term was published; the database has another writer";
+            case REVOKED -> "an operator revoked it; 'leasehold inspect' tells who and why";
+            case MISSING -> "its record is gone; check whether the server lost or restored data";
+            case FAILED_OVER ->
+                "another server took over and does not know the grant; check why the former server failed, and its"
+                        + " replication";
+            case RESIGNED -> "it was released";
+        };
+    }
+
+    /** After a restore from a checkpoint no clock of this process can be believed. */
+    void loseAll() {
+        clock.beginNewLife();
+        List.copyOf(leases.values()).forEach(HeldLease::expireIfDue);
+    }
+
+    int count() {
+        return leases.size();
+    }
+
+    List<Lease> handles() {
+        return leases.values().stream()
+                .filter(HeldLease::isHeld)
+                .map(lease -> (Lease) new HeldLease.Handle(lease, releaser))
+                .toList();
+    }
+
+    /** Ends all leases in this client, and returns those whose keys are now to be freed. */
+    List<HeldLease> resignAll() {
+        return leases.values().stream()
+                .filter(lease -> lease.end(LossReason.RESIGNED))
+                .toList();
+    }
+}

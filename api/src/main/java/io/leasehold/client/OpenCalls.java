@@ -1,0 +1,54 @@
+package io.leasehold.client;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** The calls of a client that may be granted a key, or have one to free. A client that closes waits for them, so that it owes nothing afterwards. */
+final class OpenCalls {
+
+    static final String CLOSED = "this lease client is closed, or its JVM shuts down";
+
+    private final Set<CompletableFuture<Void>> calls = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean isClosing = new AtomicBoolean();
+
+    interface Call {
+        @Nullable
+        HeldLease run() throws InterruptedException;
+    }
+
+    @SuppressWarnings("CollectionUndefinedEquality") // why: a call is only equal to itself
+    @Nullable
+    HeldLease run(Call call) throws InterruptedException {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        calls.add(ended);
+        try {
+            return call.run();
+        } finally {
+            calls.remove(ended);
+            ended.complete(null);
+        }
+    }
+
+    void requireNotClosed() {
+        if (isClosing.get()) {
+            throw new IllegalStateException(CLOSED);
+        }
+    }
+
+    boolean isClosing() {
+        return isClosing.get();
+    }
+
+    /** False if somebody else has begun. */
+    boolean beginClose() {
+        return isClosing.compareAndSet(false, true);
+    }
+
+    /** Completes when the calls that run now have ended. */
+    CompletableFuture<Void> ended() {
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
+    }
+}

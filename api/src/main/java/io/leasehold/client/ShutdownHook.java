@@ -1,0 +1,27 @@
+package io.leasehold.client;
+
+import io.leasehold.LeaseClient;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a task when the JVM shuts down, unless it was closed before. */
+final class ShutdownHook implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+
+    private final Thread thread;
+
+    ShutdownHook(Runnable task) {
+        thread = new Thread(task, "leasehold-shutdown");
+        Runtime.getRuntime().addShutdownHook(thread);
+    }
+
+    @Override
+    public void close() {
+        try {
+            Runtime.getRuntime().removeShutdownHook(thread);
+        } catch (IllegalStateException e) {
+            LOG.trace("the JVM is shutting down; its hooks stay", e);
+        }
+    }
+}

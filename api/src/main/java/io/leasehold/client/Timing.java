@@ -1,0 +1,131 @@
+package io.leasehold.client;
+
+import io.leasehold.Durations;
+import io.leasehold.LeaseSpec;
+import io.leasehold.ProviderTraits;
+import java.time.Duration;
+
+/**
+ * The lengths of time that follow from a spec and a provider's bounds, checked against each other (rule 13.2).
+ *
+ * @param ttl rounded up to whole milliseconds
+ * @param lockDelay added to the ttl that is published, not to the window
+ * @param period between heartbeats
+ */
+record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, Duration minimumHold) {
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final long LEAST_MARGIN = 5 * NANOS_PER_MILLI;
+
+    /** Somebody waits for the answer, however long the ttl is. */
+    private static final long LONGEST_REQUEST = 3_000 * NANOS_PER_MILLI;
+
+    /** So that a server that is back is soon used again, however long the ttl is. */
+    private static final long LONGEST_PAUSE = 5_000 * NANOS_PER_MILLI;
+
+    /** Two readings of a wall clock of 1 ms resolution differ from the truth by less than this. */
+    private static final long LEAST_SUSPEND_THRESHOLD = 2 * NANOS_PER_MILLI;
+
+    static Timing of(LeaseSpec spec, ProviderTraits traits) {
+        Duration ttl = spec.ttl();
+        Duration largest = traits.largestTtl();
+        if (ttl.compareTo(traits.smallestTtl()) < 0 || ttl.compareTo(largest) > 0) {
+            throw new IllegalArgumentException("ttl is " + Durations.text(ttl) + "; this provider accepts "
+                    + Durations.text(traits.smallestTtl()) + " to " + Durations.text(largest));
+        }
+        if (ttl.toNanosPart() % NANOS_PER_MILLI != 0) {
+            ttl = Duration.ofMillis(ttl.toMillis() + 1);
+        }
+        requireNotNegative("lock-delay", spec.lockDelay());
+        requireNotNegative("minimum hold", spec.minimumHold());
+        if (spec.lockDelay().compareTo(largest.minus(ttl)) > 0) {
+            throw new IllegalArgumentException("ttl " + Durations.text(ttl) + " and lock-delay "
+                    + Durations.text(spec.lockDelay()) + " together exceed " + Durations.text(largest)
+                    + ", the provider's largest ttl");
+        }
+        if (spec.minimumHold().compareTo(largest) > 0) {
+            throw new IllegalArgumentException("minimum hold is " + Durations.text(spec.minimumHold())
+                    + "; the most is " + Durations.text(largest) + ", the provider's largest ttl");
+        }
+        Duration period = spec.heartbeatPeriod().orElse(part(ttl, 5));
+        Timing timing = new Timing(ttl, spec.lockDelay(), spec.margin(), period, spec.minimumHold());
+        timing.requireConsistent();
+        return timing;
+    }
+
+    private static void requireNotNegative(String what, Duration value) {
+        if (value.isNegative()) {
+            throw new IllegalArgumentException(what + " is " + Durations.text(value) + "; the least is zero");
+        }
+    }
+
+    private void requireConsistent() {
+        Duration window = Duration.ofNanos(windowNanos(publishedTtl()));
+        if (period.isNegative() || period.isZero() || period.compareTo(window) >= 0) {
+            throw new IllegalArgumentException("heartbeat period is " + Durations.text(period)
+                    + "; it must be positive and shorter than the window of validity, " + Durations.text(window));
+        }
+        long threshold = suspendThresholdNanos(publishedTtl());
+        if (threshold < LEAST_SUSPEND_THRESHOLD) {
+            throw new IllegalArgumentException("ttl " + Durations.text(ttl) + " with margin " + margin + " leaves "
+                    + Durations.text(Duration.ofNanos(threshold))
+                    + " to notice a suspended machine; the clocks resolve "
+                    + Durations.text(Duration.ofNanos(LEAST_SUSPEND_THRESHOLD))
+                    + ": choose a longer ttl or a larger margin");
+        }
+    }
+
+    /** What to ask of the provider. */
+    Duration publishedTtl() {
+        return ttl.plus(lockDelay);
+    }
+
+    /** How long a confirmed request counts, from before it was sent (rule 5.1). */
+    long windowNanos(Duration grantedTtl) {
+        long usable = grantedTtl.toNanos() - lockDelay.toNanos();
+        return usable - Math.max(LEAST_MARGIN, (long) (usable * margin));
+    }
+
+    /**
+     * The suspend that may go unnoticed: at most a twentieth of the ttl and a quarter of the margin. A grant that lasts for less than its ttl
+     * has a shorter margin, so the same share of it.
+     */
+    long suspendThresholdNanos(Duration grantedTtl) {
+        long whole = (long) (ttl.toNanos() * Math.min(0.05, margin / 4));
+        return (long) (whole
+                * Math.min(1, (double) grantedTtl.toNanos() / publishedTtl().toNanos()));
+    }
+
+    /**
+     * How long one heartbeat may take: longer after each miss, so that a slow back end is not mistaken for a dead one. While there is time for
+     * two short tries, it is never more than half of what remains, so that a lost heartbeat leaves time for another.
+     */
+    Duration heartbeatTimeout(int misses, Duration remaining) {
+        Duration shortest = Duration.ofNanos(Math.min(LONGEST_REQUEST, ttl.toNanos() / 8));
+        Duration timeout = shortest.multipliedBy(1L << Math.min(misses, 3));
+        while (timeout.compareTo(shortest) > 0 && timeout.compareTo(part(remaining, 2)) > 0) {
+            timeout = part(timeout, 2);
+        }
+        return timeout;
+    }
+
+    /** How long one acquire or release may take. */
+    Duration requestTimeout() {
+        return Duration.ofNanos(Math.min(LONGEST_REQUEST, windowNanos(publishedTtl()) / 2));
+    }
+
+    /** How long the client waits at most before it asks a back end again that did not answer. */
+    Duration longestPause() {
+        return Duration.ofNanos(Math.min(LONGEST_PAUSE, period.toNanos()));
+    }
+
+    /** Whether a request that ended without an answer took so long that another one at once would only add to the server's load. */
+    boolean isSlow(long nanos) {
+        return nanos > requestTimeout().toNanos() / 2;
+    }
+
+    /** Without the decimals of {@link Duration#dividedBy(long)}: this is done for every request. */
+    private static Duration part(Duration whole, int parts) {
+        return Duration.ofNanos(whole.toNanos() / parts);
+    }
+}

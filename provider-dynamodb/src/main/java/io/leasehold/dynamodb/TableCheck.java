@@ -1,0 +1,186 @@
+package io.leasehold.dynamodb;
+
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.UnsafeBackendException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
+import software.amazon.awssdk.services.dynamodb.model.BillingMode;
+import software.amazon.awssdk.services.dynamodb.model.KeySchemaElement;
+import software.amazon.awssdk.services.dynamodb.model.KeyType;
+import software.amazon.awssdk.services.dynamodb.model.MultiRegionConsistency;
+import software.amazon.awssdk.services.dynamodb.model.ResourceInUseException;
+import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
+import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
+import software.amazon.awssdk.services.dynamodb.model.TableDescription;
+import software.amazon.awssdk.services.dynamodb.model.TableStatus;
+import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
+import software.amazon.awssdk.services.dynamodb.model.TimeToLiveStatus;
+
+/**
+ * Refuses a table that cannot keep leases, before the first lease (rules 13.4, 14.2). The table needs the partition key that the settings
+ * name, of type S, and no sort key. No time to live may delete records. If the table is replicated among regions, it needs strong
+ * consistency, because otherwise the last of two writers wins.
+ *
+ * @param key the name of the partition key
+ */
+record TableCheck(Connection connection, String table, String key) {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CREATION = Duration.ofMinutes(1);
+    private static final Duration LOOK = Duration.ofMillis(250);
+
+    /**
+     * What the service says about a table that is safe.
+     *
+     * @param id another table of the same name has another one; empty if the caller may not ask
+     * @param unknown what the caller may not ask; empty if everything is known
+     */
+    record Safe(String id, String unknown) {}
+
+    Safe require(boolean createIfMissing) {
+        Optional<TableDescription> description = ask("describing", () -> usable(describeOrCreate(createIfMissing)));
+        description.ifPresent(this::requireSafe);
+        Optional<TimeToLiveDescription> timeToLive = ask(
+                "asking for the time to live of",
+                () -> client().describeTimeToLive(request -> request.tableName(table))
+                        .timeToLiveDescription());
+        timeToLive.ifPresent(this::requireNoTimeToLive);
+        String unknown = "";
+        if (description.isEmpty()) {
+            unknown = "dynamodb:DescribeTable of table " + table
+                    + " is denied, so nobody knows whether it is replicated"
+                    + " among regions with eventual consistency";
+        } else if (timeToLive.isEmpty()) {
+            unknown = "dynamodb:DescribeTimeToLive of table " + table
+                    + " is denied, so nobody knows whether a time to live deletes records";
+        }
+        return new Safe(description.map(TableDescription::tableId).orElse(""), unknown);
+    }
+
+    /** Returns empty if the caller may not ask. */
+    private <T> Optional<T> ask(String doing, Supplier<T> question) {
+        try {
+            return Optional.of(question.get());
+        } catch (RuntimeException e) {
+            if (DynamoDbErrors.isAccessDenied(e)) {
+                return Optional.empty();
+            }
+            throw DynamoDbErrors.ofRead(doing + " table " + table, e);
+        }
+    }
+
+    private TableDescription describeOrCreate(boolean createIfMissing) {
+        try {
+            return describe();
+        } catch (ResourceNotFoundException e) {
+            if (createIfMissing) {
+                return create();
+            }
+            throw new UnsafeBackendException(
+                    "table " + table,
+                    "none of that name in this region and account",
+                    "a table with partition key '" + key + "' of type S, or the setting create=true");
+        }
+    }
+
+    private DynamoDbClient client() {
+        return connection.within(TIMEOUT);
+    }
+
+    private TableDescription describe() {
+        return client().describeTable(request -> request.tableName(table)).table();
+    }
+
+    private TableDescription create() {
+        try {
+            return client().createTable(request -> request.tableName(table)
+                            .billingMode(BillingMode.PAY_PER_REQUEST)
+                            .deletionProtectionEnabled(true)
+                            .attributeDefinitions(AttributeDefinition.builder()
+                                    .attributeName(key)
+                                    .attributeType(ScalarAttributeType.S)
+                                    .build())
+                            .keySchema(KeySchemaElement.builder()
+                                    .attributeName(key)
+                                    .keyType(KeyType.HASH)
+                                    .build()))
+                    .tableDescription();
+        } catch (ResourceInUseException e) { // somebody else has just created it
+            return describe();
+        } catch (RuntimeException e) {
+            throw DynamoDbErrors.ofRead("creating table " + table, e);
+        }
+    }
+
+    /** Waits while the table is being created. */
+    private TableDescription usable(TableDescription first) {
+        TableDescription now = first;
+        for (Duration waited = Duration.ZERO;
+                now.tableStatus() == TableStatus.CREATING && waited.compareTo(CREATION) < 0;
+                waited = waited.plus(LOOK)) {
+            sleep();
+            now = describe();
+        }
+        if (now.tableStatus() != TableStatus.ACTIVE && now.tableStatus() != TableStatus.UPDATING) {
+            throw new LeaseUnavailableException("table " + table + " is " + now.tableStatusAsString() + ", not ACTIVE");
+        }
+        return now;
+    }
+
+    private void sleep() {
+        try {
+            Thread.sleep(LOOK.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new LeaseUnavailableException("opening table " + table + " was interrupted", e);
+        }
+    }
+
+    private void requireSafe(TableDescription description) {
+        String schema = description.keySchema().stream()
+                .map(part -> part.keyTypeAsString() + " '" + part.attributeName() + "' of type "
+                        + typeOf(part.attributeName(), description.attributeDefinitions()))
+                .collect(Collectors.joining(", "));
+        if (!schema.equals("HASH '" + key + "' of type S")) {
+            throw new UnsafeBackendException(
+                    "the key schema of table " + table,
+                    schema,
+                    "the partition key '" + key + "' of type S alone; the setting key names it");
+        }
+        boolean replicated = !description.replicas().isEmpty() || description.globalTableVersion() != null;
+        if (replicated && description.multiRegionConsistency() != MultiRegionConsistency.STRONG) {
+            throw new UnsafeBackendException(
+                    "table " + table,
+                    "a global table with eventual consistency, in which the last of two writers wins",
+                    "a table of one region, or multi-Region strong consistency");
+        }
+    }
+
+    private static String typeOf(String attribute, List<AttributeDefinition> definitions) {
+        return definitions.stream()
+                .filter(definition -> definition.attributeName().equals(attribute))
+                .map(AttributeDefinition::attributeTypeAsString)
+                .findFirst()
+                .orElse("unknown");
+    }
+
+    private void requireNoTimeToLive(TimeToLiveDescription timeToLive) {
+        boolean on =
+                Set.of(TimeToLiveStatus.ENABLED, TimeToLiveStatus.ENABLING).contains(timeToLive.timeToLiveStatus());
+        String attribute = String.valueOf(timeToLive.attributeName());
+        if (on
+                && Set.of(key, DynamoDbRecordStore.VERSION, DynamoDbRecordStore.RECORD)
+                        .contains(attribute)) {
+            throw new UnsafeBackendException(
+                    "the time to live of table " + table,
+                    "on attribute '" + attribute + "', which records use",
+                    "none, or another attribute: a record must never be deleted");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.leasehold.etcd;
+
+import io.etcd.jetcd.Client;
+import io.leasehold.Capability;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderTraits;
+import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.ProviderBuilder;
+import io.leasehold.spi.WriteLeaseProvider;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens leases over a jetcd client that the application has already, for {@code LeaseClient.builder().provider(…)}.
+ *
+ * <p>The client is used as it was built and never closed. jetcd gives its calls no deadline: one that the provider has given up
+ * stays with the client until it is answered or its connection ends. Build it with {@code waitForReady(false)}, or what was given up
+ * while no server could be reached is sent when one can; no lease is harmed by that, but the requests pile up. After a long outage
+ * gRPC may take two minutes to connect again; a provider opened from a URI takes seconds.
+ */
+public final class EtcdLeases implements ProviderBuilder {
+
+    static final ProviderTraits TRAITS = ProviderTraits.of(
+            Duration.ofMillis(500),
+            Capability.SURVIVES_RESTART,
+            Capability.SURVIVES_POWER_LOSS,
+            Capability.SURVIVES_FAILOVER,
+            Capability.PUSH_WATCH,
+            Capability.FAIR_QUEUE,
+            Capability.FORGETS_KEYS,
+            Capability.CLOCK_FREE_EXPIRY,
+            Capability.BATCHED_HEARTBEATS);
+
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdProviderFactory.class);
+    private static final Duration OPENING = Duration.ofSeconds(15);
+
+    private final Client client;
+    private String namespace = "leasehold";
+
+    private EtcdLeases(Client client) {
+        this.client = client;
+    }
+
+    /**
+     * Starts with the default namespace, {@code leasehold}.
+     *
+     * @param client stays the caller's; open for as long as the provider is
+     */
+    public static EtcdLeases using(Client client) {
+        return new EtcdLeases(client);
+    }
+
+    /**
+     * Sets the beginning of the keys in etcd, as the setting {@code namespace} of a URI does. A namespace of the client itself comes
+     * before it.
+     *
+     * @param namespace letters, digits, {@code .}, {@code _}, {@code -}, in parts separated by {@code /}
+     */
+    public EtcdLeases namespace(String namespace) {
+        this.namespace = namespace;
+        return this;
+    }
+
+    /**
+     * Opens the provider.
+     *
+     * @return to be closed by the caller, which leaves the client open
+     * @throws LeaseUnavailableException if etcd commits nothing within 15 seconds
+     * @throws IllegalArgumentException if the namespace is malformed
+     */
+    @Override
+    public WriteLeaseProvider open(ProviderContext context) {
+        Namespace records = new Namespace(namespace);
+        EtcdConnection connection = EtcdConnection.of(client, context.clock());
+        EtcdServer server = new EtcdServer(connection, records, OPENING);
+        return provider(connection, records, context, server.inspect(List.of(), Optional.empty()));
+    }
+
+    static WriteLeaseProvider open(EtcdProviderFactory.Settings settings, ProviderContext context) {
+        Namespace records = settings.namespace();
+        EtcdConnection connection = EtcdConnection.to(settings.client(), context.clock());
+        try {
+            EtcdServer server = new EtcdServer(connection, records, settings.connectTimeout());
+            return provider(connection, records, context, server.inspect(settings.targets(), settings.tls()));
+        } catch (RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    private static WriteLeaseProvider provider(
+            EtcdConnection connection, Namespace records, ProviderContext context, EtcdServer.Findings found) {
+        found.faults().warnings().forEach(LOG::warn);
+        found.faults().harmless().ifPresent(LOG::info);
+        RecordStoreProvider provider = RecordStoreProvider.over(
+                        new EtcdRecordStore(connection, records, found, context), context)
+                .traits(TRAITS)
+                .incarnation("etcd cluster " + Long.toHexString(found.cluster()))
+                .build();
+        found.missing().forEach(provider::withdraw);
+        return provider;
+    }
+}

@@ -1,0 +1,276 @@
+package io.leasehold.redis;
+
+import io.leasehold.Capability;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderSettings;
+import io.leasehold.ProviderTraits;
+import io.leasehold.UnsafeBackendException;
+import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.redis.RedisProviderFactory.ServerClock;
+import io.leasehold.spi.Deadline;
+import io.leasehold.spi.ProviderBuilder;
+import io.leasehold.spi.WriteLeaseProvider;
+import io.lettuce.core.ClientOptions;
+import io.lettuce.core.ClientOptions.DisconnectedBehavior;
+import io.lettuce.core.RedisChannelHandler;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.RedisException;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.cluster.RedisClusterClient;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Opens a provider on a Lettuce client that the application has already. What is handed in is never closed here and must
+ * outlive the provider.
+ *
+ * <pre>{@code
+ * LeaseClient leases = LeaseClient.builder().provider(RedisLeases.using(redisClient, redisUri)).open();
+ * }</pre>
+ *
+ * <p>Its client options must not queue commands while disconnected, or send commands again after it
+ * ({@code disconnectedBehavior(REJECT_COMMANDS)}, or no auto-reconnect): a request from before would arrive at any later time.
+ * Not thread-safe.
+ */
+public final class RedisLeases implements ProviderBuilder {
+
+    static final ProviderTraits TRAITS = ProviderTraits.of(
+                    Duration.ofMillis(50),
+                    Capability.FAIR_QUEUE,
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.PUSH_WATCH,
+                    Capability.FORGETS_KEYS,
+                    Capability.CLOCK_FREE_EXPIRY,
+                    Capability.BATCHED_HEARTBEATS)
+            .withWaiting(Duration.ofMillis(500), Duration.ofSeconds(1), 2);
+
+    private final Function<ProviderContext, Servers> servers;
+    private final ProviderSettings.Builder settings = ProviderSettings.of("redis");
+
+    private RedisLeases(Function<ProviderContext, Servers> servers) {
+        this.servers = servers;
+    }
+
+    /**
+     * On one server, or on the master that the URI's sentinels name.
+     *
+     * @param client not closed by the provider
+     * @param uri with credentials, database and the time that a connection may take
+     * @throws IllegalArgumentException if the client's options queue commands while disconnected
+     */
+    public static RedisLeases using(RedisClient client, RedisURI uri) {
+        requireRejecting(client.getOptions());
+        return new RedisLeases(context -> new Servers(client, uri, context, () -> {}));
+    }
+
+    /**
+     * On a cluster.
+     *
+     * @param client not closed by the provider, which has connections of its own to the nodes, with the client's options and resources
+     * @param uri of any node, with credentials and the time that a connection may take
+     * @throws IllegalArgumentException if the client's options queue commands while disconnected
+     */
+    public static RedisLeases using(RedisClusterClient client, RedisURI uri) {
+        requireRejecting(client.getOptions());
+        return new RedisLeases(context -> new Servers(client, uri, context, () -> {}));
+    }
+
+    /** Refuses a client of the application that would send a request at a later time (rule 13.4). */
+    private static void requireRejecting(ClientOptions options) {
+        DisconnectedBehavior behavior = options.getDisconnectedBehavior();
+        boolean rejects = behavior == DisconnectedBehavior.REJECT_COMMANDS
+                || (!options.isAutoReconnect() && behavior == DisconnectedBehavior.DEFAULT);
+        if (!rejects) {
+            throw new IllegalArgumentException("the client's option disconnectedBehavior is " + behavior
+                    + "; needed: REJECT_COMMANDS, so that no request of a lease is queued while disconnected and sent"
+                    + " at a later time");
+        }
+    }
+
+    /** Sets the beginning of the names of all records: up to 64 letters, digits, '.', '_' and '-'. {@link #open} checks it. */
+    public RedisLeases namespace(String namespace) {
+        settings.set(RedisProviderFactory.NAMESPACE.name(), namespace);
+        return this;
+    }
+
+    /** Sets how many replicas must have a grant before it counts: {@code reachable} (unless set), or a number. {@link #open} checks it. */
+    public RedisLeases replicas(String replicas) {
+        settings.set(RedisProviderFactory.REPLICAS.name(), replicas);
+        return this;
+    }
+
+    /**
+     * Lets a new contender wait one ttl instead of asking the server how old a lease is. Then no step of the server's clock can end a lease
+     * early ({@link Capability#CLOCK_FREE_EXPIRY}).
+     */
+    public RedisLeases ignoreServerClock() {
+        settings.set(RedisProviderFactory.SERVER_CLOCK.name(), "ignored");
+        return this;
+    }
+
+    /**
+     * Opens the provider.
+     *
+     * @param context the clock and the scheduler to use, and where to report
+     * @return a provider that the caller closes; what was handed in stays open
+     * @throws IllegalArgumentException if a setting has another form
+     * @throws UnsafeBackendException if the servers' settings break what every provider must keep
+     * @throws LeaseUnavailableException if no server can be reached
+     */
+    @Override
+    public WriteLeaseProvider open(ProviderContext context) {
+        return open(servers.apply(context), settings.build(), context);
+    }
+
+    /** The servers are closed with the provider, or at once if it cannot be opened. */
+    static WriteLeaseProvider open(Servers servers, ProviderSettings settings, ProviderContext context) {
+        try {
+            return connect(servers, settings, context);
+        } catch (InterruptedException | Failure | RuntimeException e) {
+            servers.close();
+            throw unusable(e);
+        }
+    }
+
+    private static RuntimeException unusable(Exception e) {
+        if (e instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+            return new LeaseUnavailableException("interrupted while connecting to Redis", e);
+        }
+        if (e instanceof Failure || e instanceof RedisException) {
+            Failure failure = e instanceof Failure known ? known : new Failure(e);
+            return new LeaseUnavailableException("Redis cannot be used: " + failure.story(), failure.reason());
+        }
+        return (RuntimeException) e;
+    }
+
+    private static WriteLeaseProvider connect(Servers servers, ProviderSettings settings, ProviderContext context)
+            throws InterruptedException, Failure {
+        String noClock = "the server's clock tells a new contender how old a lease is, unless server-clock=ignored";
+        RecordStoreProvider provider = RecordStoreProvider.over(
+                        new RedisRecordStore(servers, settings, context.clock()), context)
+                .traits(
+                        settings.get(RedisProviderFactory.SERVER_CLOCK) == ServerClock.USED
+                                ? TRAITS.withdraw(Capability.CLOCK_FREE_EXPIRY, noClock)
+                                : TRAITS)
+                .createFirst()
+                .build();
+        servers.onConnect(connection -> follow(connection, provider));
+        List<Server> all = servers.all(); // of a cluster, this reads the map of slots
+        Deadline deadline = new Deadline(servers.connectTimeout(), context.clock());
+        for (Server server : all) {
+            Facts facts = Failure.await(deadline, Facts.of(server.connection(deadline)));
+            facts.requireSafe(servers.isCluster());
+            if (!facts.info().containsKey("slave0")) {
+                provider.withdraw(Capability.SURVIVES_FAILOVER, "the server has no replica");
+            }
+            facts.withdrawFrom(provider);
+        }
+        return provider;
+    }
+
+    /** Looks at the settings again after each reconnection. Then it is too late to refuse. */
+    private static void follow(StatefulRedisConnection<String, byte[]> connection, RecordStoreProvider provider) {
+        // if it is cut off, the next reconnection asks again
+        Runnable look = () -> {
+            var unused = Facts.of(connection).thenAccept(facts -> facts.withdrawFrom(provider));
+        };
+        look.run();
+        connection.addListener(new RedisConnectionStateListener() {
+            @Override
+            public void onRedisConnected(RedisChannelHandler<?, ?> handler, SocketAddress address) {
+                look.run();
+            }
+        });
+    }
+
+    /**
+     * What a server says about its settings, as far as it may be asked. What they do not give is withdrawn with the reason (rule 14.2).
+     * Settings that break what every provider keeps are refused (rule 13.4).
+     *
+     * @param info the fields of INFO; empty if it is refused
+     * @param appendfsync of CONFIG; empty if it is refused, as managed services do
+     */
+    private record Facts(Map<String, String> info, String appendfsync) {
+
+        static CompletableFuture<Facts> of(StatefulRedisConnection<String, byte[]> connection) {
+            CompletableFuture<Map<String, String>> fsync =
+                    unlessRefused(connection.async().configGet("appendfsync").toCompletableFuture(), Map.of());
+            return unlessRefused(connection.async().info().toCompletableFuture(), "")
+                    .thenCombine(
+                            fsync, (text, values) -> new Facts(fields(text), values.getOrDefault("appendfsync", "")));
+        }
+
+        private static <T> CompletableFuture<T> unlessRefused(CompletableFuture<T> answer, T instead) {
+            return answer.exceptionally(error -> {
+                if (new Failure(error).isRefusedToUser()) {
+                    return instead;
+                }
+                throw new CompletionException(error);
+            });
+        }
+
+        private static Map<String, String> fields(String info) {
+            return info.lines()
+                    .map(line -> line.split(":", 2))
+                    .filter(field -> field.length == 2)
+                    .collect(Collectors.toMap(field -> field[0], field -> field[1], (one, other) -> one));
+        }
+
+        private boolean says(String field, String value) {
+            return value.equals(info.get(field));
+        }
+
+        private String evictionPolicy() {
+            return info.getOrDefault("maxmemory_policy", "");
+        }
+
+        private boolean evicts() {
+            return evictionPolicy().startsWith("allkeys");
+        }
+
+        void requireSafe(boolean isCluster) {
+            if (evicts()) {
+                throw new UnsafeBackendException(
+                        "maxmemory-policy", evictionPolicy(), "noeviction or a volatile- policy: records have no TTL");
+            }
+            if (!isCluster && says("cluster_enabled", "1")) {
+                throw new UnsafeBackendException("cluster_enabled", "1", "0, or the scheme redis-cluster:");
+            }
+            if (says("role", "slave")) {
+                throw new LeaseUnavailableException("the server is a replica; leases need the master");
+            }
+        }
+
+        void withdrawFrom(RecordStoreProvider provider) {
+            String memory = "";
+            if (info.isEmpty()) {
+                memory = "INFO is refused, so nothing is known of the server's settings";
+            } else if (evicts()) {
+                memory = "maxmemory-policy is " + evictionPolicy() + ": records can be evicted";
+            } else if (!says("aof_enabled", "1")) {
+                memory = "appendonly is no: a restart forgets grants";
+            } else if (appendfsync.isEmpty()) {
+                provider.withdraw(Capability.SURVIVES_POWER_LOSS, "CONFIG is refused, so appendfsync is not known");
+            } else if (!appendfsync.equals("always")) {
+                provider.withdraw(
+                        Capability.SURVIVES_POWER_LOSS, "appendfsync is " + appendfsync + "; it needs always");
+            }
+            if (!memory.isEmpty()) {
+                provider.withdraw(Capability.SURVIVES_RESTART, memory);
+                provider.withdraw(Capability.SURVIVES_POWER_LOSS, memory);
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+package io.leasehold.zookeeper;
+
+import io.leasehold.Capability;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderTraits;
+import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.ProviderBuilder;
+import io.leasehold.spi.WriteLeaseProvider;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.imps.CuratorFrameworkState;
+import org.apache.zookeeper.ZooDefs.Ids;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
+
+/**
+ * Leases over a ZooKeeper client that the application has already. The client is used, never closed and never configured: no
+ * retry policy of a framework repeats a write of ours, and its default watcher and listeners stay as they are. Watches of ours
+ * are removed when the provider is closed.
+ *
+ * <pre>{@code
+ * LeaseClient leases = LeaseClient.builder().provider(ZooKeeperLeases.using(curator)).open();
+ * }</pre>
+ *
+ * <p>A builder is not thread-safe.
+ */
+public final class ZooKeeperLeases implements ProviderBuilder {
+
+    private static final Duration BOUND = Duration.ofSeconds(1);
+
+    /** The first waiter reads the record after each of the five heartbeats, because a watch does not bring it, and once between two of them. */
+    private static final int LOOKS_PER_TTL = 11;
+
+    static final ProviderTraits TRAITS = ProviderTraits.of(
+                    Duration.ofMillis(500),
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.PUSH_WATCH,
+                    Capability.FAIR_QUEUE,
+                    Capability.CLOCK_FREE_EXPIRY,
+                    Capability.BATCHED_HEARTBEATS)
+            .withWaiting(BOUND, BOUND, LOOKS_PER_TTL);
+
+    private final Connection connection;
+    private final String base;
+    private String namespace = ZooKeeperProviderFactory.DEFAULT_NAMESPACE;
+    private List<ACL> acl = Ids.OPEN_ACL_UNSAFE;
+    private Duration connectTimeout = ZooKeeperProviderFactory.DEFAULT_CONNECT_TIMEOUT;
+
+    private ZooKeeperLeases(Connection connection, String base) {
+        this.connection = connection;
+        this.base = base;
+    }
+
+    /**
+     * Starts over a framework, whose sessions renew themselves.
+     *
+     * @param curator its namespace, if it has one, is the parent of ours
+     * @throws IllegalArgumentException if it is not started
+     */
+    public static ZooKeeperLeases using(CuratorFramework curator) {
+        if (curator.getState() != CuratorFrameworkState.STARTED) {
+            throw new IllegalArgumentException(
+                    "the CuratorFramework is " + curator.getState() + "; it must be STARTED");
+        }
+        String parent = curator.getNamespace();
+        return new ZooKeeperLeases(
+                Connection.borrowed(curator), parent == null || parent.isEmpty() ? "" : "/" + parent);
+    }
+
+    /**
+     * Starts over a plain client, connected or connecting. When its session ends, every call ends in {@link LeaseUnavailableException}: a new
+     * client needs a new provider.
+     */
+    public static ZooKeeperLeases using(ZooKeeper zooKeeper) {
+        return new ZooKeeperLeases(Connection.borrowed(zooKeeper), "");
+    }
+
+    /**
+     * Sets the znode that all records are under; {@code leasehold} if not set.
+     *
+     * @param namespace one or more names joined by {@code /}, without a leading slash
+     */
+    public ZooKeeperLeases namespace(String namespace) {
+        this.namespace = namespace;
+        return this;
+    }
+
+    /** Sets who may use the znodes that are created; anybody if not set. */
+    public ZooKeeperLeases acl(List<ACL> acl) {
+        this.acl = List.copyOf(acl);
+        return this;
+    }
+
+    /** Sets how long {@link #open} waits for a connection; 10 s if not set. */
+    public ZooKeeperLeases connectTimeout(Duration connectTimeout) {
+        this.connectTimeout = connectTimeout;
+        return this;
+    }
+
+    /**
+     * Opens the provider: makes the namespace if it is missing, and finds out what the servers give.
+     *
+     * @param context the clock to observe on, and where a capability that is withdrawn is reported
+     * @return a provider that the caller closes, before the client
+     * @throws IllegalArgumentException if the namespace is no path
+     * @throws LeaseUnavailableException if no server that can be written to is connected in time
+     * @throws io.leasehold.UnsafeBackendException if the namespace belongs to another application
+     */
+    @Override
+    public WriteLeaseProvider open(ProviderContext context) {
+        return open(connection, new Layout(base + "/" + namespace), acl, connectTimeout, context);
+    }
+
+    /** Closes the connection if it throws (rule 12.3). */
+    static WriteLeaseProvider open(
+            Connection connection, Layout layout, List<ACL> acl, Duration timeout, ProviderContext context) {
+        ZooKeeperRecordStore store = new ZooKeeperRecordStore(connection, layout, acl);
+        try {
+            Map<Capability, String> missing = store.prepare(timeout);
+            RecordStoreProvider provider =
+                    RecordStoreProvider.over(store, context).traits(TRAITS).build();
+            missing.forEach(provider::withdraw);
+            return provider;
+        } catch (InterruptedException e) {
+            store.close();
+            Thread.currentThread().interrupt();
+            throw new LeaseUnavailableException("opening " + layout.root() + " was interrupted", e);
+        } catch (RuntimeException | Error e) {
+            store.close();
+            throw e;
+        }
+    }
+}
