@@ -58,8 +58,9 @@ class PausedWriterTest {
     @Test
     void theTransactionOfAPausedWriterIsRolledBack() throws Exception {
         String fenced = "--leasehold.fenced-transactions=true";
+        // not with SET: the instance that loses the race to create the gate's table rolls back, and that undoes a SET
         String timeout =
-                "--spring.datasource.hikari.connection-init-sql=SET idle_in_transaction_session_timeout = '1s'";
+                "--spring.datasource.hikari.data-source-properties.options=-c idle_in_transaction_session_timeout=1s";
         try (Instance paused = start(fenced, timeout);
                 Instance other = start(fenced)) {
             countWhilePaused("two transactions", 0, paused, other);
