@@ -11,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.ZooKeeper.States;
 import org.slf4j.Logger;
@@ -43,9 +44,12 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
         return over(curator, () -> {});
     }
 
-    /** Uses a started framework, and closes it. */
-    static Connection owned(CuratorFramework curator) {
-        return over(curator, () -> close(curator));
+    /** Starts a framework, and closes it. */
+    static Connection owned(CuratorFrameworkFactory.Builder settings) {
+        OwnClients clients = new OwnClients();
+        CuratorFramework curator = settings.zookeeperFactory(clients).build();
+        curator.start();
+        return over(curator, () -> close(curator, clients));
     }
 
     private static Connection over(CuratorFramework curator, Runnable onClose) {
@@ -57,8 +61,11 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
     }
 
     /** If a server stands still, closing takes until its connection times out. Nobody waits for that long. */
-    private static void close(CuratorFramework curator) {
-        Thread closing = DaemonThreads.start("leasehold-zookeeper-close", curator::close);
+    private static void close(CuratorFramework curator, OwnClients clients) {
+        Thread closing = DaemonThreads.start("leasehold-zookeeper-close", () -> {
+            curator.close();
+            clients.close();
+        });
         try {
             closing.join(CLOSING.toMillis());
         } catch (InterruptedException e) {

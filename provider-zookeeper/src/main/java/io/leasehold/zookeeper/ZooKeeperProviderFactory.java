@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import javax.security.auth.login.Configuration;
-import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.client.ZKClientConfig;
@@ -81,10 +80,8 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
     @Override
     public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         Layout layout = layout(settings);
-        CuratorFramework client = newClient(settings);
-        client.start();
         return ZooKeeperLeases.open(
-                Connection.owned(client), layout, acl(settings), settings.get(CONNECT_TIMEOUT), context);
+                Connection.owned(client(settings)), layout, acl(settings), settings.get(CONNECT_TIMEOUT), context);
     }
 
     /** Checks the settings against each other, before any traffic. */
@@ -108,8 +105,8 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
         };
     }
 
-    /** A client that is not started. It connects, and does nothing else: no retries, no tracking of the ensemble's own addresses. */
-    static CuratorFramework newClient(ProviderSettings given) {
+    /** The settings of a client that connects, and does nothing else: no retries, no tracking of the ensemble's own addresses. */
+    static CuratorFrameworkFactory.Builder client(ProviderSettings given) {
         int sessionMillis = Math.toIntExact(given.get(SESSION_TIMEOUT).toMillis());
         CuratorFrameworkFactory.Builder client = CuratorFrameworkFactory.builder()
                 .connectString(String.join(",", given.hosts()))
@@ -119,7 +116,7 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
                 .ensembleTracker(false)
                 .zkClientConfig(clientConfiguration(given));
         given.userInfo().ifPresent(user -> client.authorization("digest", user.getBytes(StandardCharsets.UTF_8)));
-        return client.build();
+        return client;
     }
 
     private static ZKClientConfig clientConfiguration(ProviderSettings given) {

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
-import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.ZooKeeper;
 
 /** What tests open on a server: each with a namespace of its own. */
@@ -68,9 +67,8 @@ final class Opened {
 
     static ZooKeeperRecordStore store(String uri) {
         ProviderSettings settings = ProviderSettings.parse(uri);
-        CuratorFramework client = ZooKeeperProviderFactory.newClient(settings);
-        client.start();
-        return store(Connection.owned(client), ZooKeeperProviderFactory.layout(settings));
+        return store(
+                Connection.owned(ZooKeeperProviderFactory.client(settings)), ZooKeeperProviderFactory.layout(settings));
     }
 
     static ZooKeeperRecordStore store(Connection connection, Layout layout) {

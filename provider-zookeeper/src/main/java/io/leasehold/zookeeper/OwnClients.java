@@ -1,0 +1,51 @@
+package io.leasehold.zookeeper;
+
+import java.io.IOException;
+import org.apache.curator.utils.ZookeeperFactory;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the client of each session for a framework of our own, and leaves none behind. Curator alone can: if a session expires while the framework
+ * closes, it starts another client, which then reconnects for ever.
+ */
+final class OwnClients implements ZookeeperFactory {
+
+    private @Nullable ZooKeeper last;
+    private boolean isClosed;
+
+    @Override
+    public ZooKeeper newZooKeeper(String servers, int sessionMillis, Watcher watcher, boolean mayBeReadOnly)
+            throws IOException {
+        return newZooKeeper(servers, sessionMillis, watcher, mayBeReadOnly, new ZKClientConfig());
+    }
+
+    @Override
+    public synchronized ZooKeeper newZooKeeper(
+            String servers, int sessionMillis, Watcher watcher, boolean mayBeReadOnly, ZKClientConfig configuration)
+            throws IOException {
+        if (isClosed) {
+            throw new IOException("the provider is closed");
+        }
+        last = new ZooKeeper(servers, sessionMillis, watcher, mayBeReadOnly, configuration);
+        return last;
+    }
+
+    /** Blocks while a server is silent. */
+    void close() {
+        ZooKeeper open;
+        synchronized (this) {
+            isClosed = true;
+            open = last;
+        }
+        try {
+            if (open != null) {
+                open.close();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
