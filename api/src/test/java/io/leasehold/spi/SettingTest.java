@@ -31,6 +31,7 @@ class SettingTest {
                 "2m", Duration.ofMinutes(2),
                 "1h", Duration.ofHours(1),
                 "1h30m", Duration.ofMinutes(90),
+                "1d", Duration.ofDays(1),
                 "PT0.25S", Duration.ofMillis(250),
                 "P1D", Duration.ofDays(1));
 
@@ -49,7 +50,7 @@ class SettingTest {
                 "-5ms",
                 "0s",
                 "0ms",
-                "1d",
+                "1w",
                 "1 s",
                 "1e3ms",
                 "1e999999999ms",

@@ -78,7 +78,7 @@ final class ExecCommands {
 
         @Option(names = "--wait", paramLabel = "TIME", defaultValue = "1m", description = """
                 How long to wait for KEY. 0 tries once; forever never gives up. If the holder has died, \
-                leasehold stays for up to one more ttl and takes over. Default: ${DEFAULT-VALUE}.""")
+                leasehold stays for its ttl and takes over, or for two if a named successor does not come. Default: ${DEFAULT-VALUE}.""")
         private Duration timeout = Arguments.FOREVER;
 
         @Override

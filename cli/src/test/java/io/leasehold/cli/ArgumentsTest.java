@@ -21,6 +21,9 @@ class ArgumentsTest {
         "2m,PT2M",
         "1h,PT1H",
         "2d,PT48H",
+        "1m30s,PT90S",
+        "15S,PT15S",
+        "PT15S,PT15S",
         "-1s,PT-1S",
         "-1.5s,PT-1.5S",
         "0.000000001s,PT0.000000001S"
@@ -37,7 +40,7 @@ class ArgumentsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "15", "s", "15 s", "1m30s", "1e3s", "15S", "١s", "ever"})
+    @ValueSource(strings = {"", "15", "s", "15 s", "30s1m", "1e3s", "15w", "١s", "ever"})
     void namesWhatItCannotReadAndTheForm(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Arguments.duration(text))
