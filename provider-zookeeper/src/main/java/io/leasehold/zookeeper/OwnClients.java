@@ -1,11 +1,12 @@
 package io.leasehold.zookeeper;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.curator.utils.ZookeeperFactory;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the client of each session for a framework of our own, and leaves none behind. Curator alone can: if a session expires while the framework
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnClients implements ZookeeperFactory {
 
-    private @Nullable ZooKeeper last;
+    private final List<ZooKeeper> clients = new ArrayList<>();
     private boolean isClosed;
 
     @Override
@@ -29,20 +30,22 @@ final class OwnClients implements ZookeeperFactory {
         if (isClosed) {
             throw new IOException("the provider is closed");
         }
-        last = new ZooKeeper(servers, sessionMillis, watcher, mayBeReadOnly, configuration);
-        return last;
+        ZooKeeper client = new ZooKeeper(servers, sessionMillis, watcher, mayBeReadOnly, configuration);
+        clients.removeIf(ended -> !ended.getState().isAlive());
+        clients.add(client);
+        return client;
     }
 
     /** Blocks while a server is silent. */
     void close() {
-        ZooKeeper open;
+        List<ZooKeeper> open;
         synchronized (this) {
             isClosed = true;
-            open = last;
+            open = List.copyOf(clients);
         }
         try {
-            if (open != null) {
-                open.close();
+            for (ZooKeeper client : open) {
+                client.close();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 
@@ -19,9 +20,12 @@ class OwnClientsTest {
             OwnClients clients = new OwnClients();
             ZooKeeper forgotten = clients.newZooKeeper(server, 500, event -> {}, false);
 
+            ZooKeeper last = clients.newZooKeeper(server, 500, event -> {}, false);
+
             clients.close();
 
-            assertThat(forgotten.getState().isAlive()).isFalse();
+            assertThat(List.of(forgotten, last))
+                    .noneMatch(client -> client.getState().isAlive());
             assertThatThrownBy(() -> clients.newZooKeeper(server, 500, event -> {}, false))
                     .hasMessageContaining("closed");
         }
