@@ -49,6 +49,26 @@ public interface Lease extends AutoCloseable {
     void requireHeld(Duration minRemaining);
 
     /**
+     * Replaces {@link LeaseSpec#atMostFor} for a job that knows that it needs longer. Sends nothing.
+     *
+     * @param fromNow positive
+     * @throws LeaseLostException if the lease is over
+     */
+    default void holdAtMostFor(Duration fromNow) {
+        throw new UnsupportedOperationException("this lease cannot change its limit");
+    }
+
+    /**
+     * Replaces {@link LeaseSpec#minimumHold}. Sends nothing.
+     *
+     * @param fromNow from zero to the provider's largest ttl
+     * @throws LeaseLostException if the lease is over
+     */
+    default void holdAtLeastFor(Duration fromNow) {
+        throw new UnsupportedOperationException("this lease cannot change its minimum hold");
+    }
+
+    /**
      * Completes once with the reason when the lease ends, on a thread of the client, which may be blocked. Before that,
      * {@link #isHeld()} is false. The reason is RESIGNED if this process gave the lease up. The client keeps the lease
      * alive for the caller of this method, even if this handle is garbage-collected.

@@ -258,6 +258,14 @@ public interface LeaseClient extends AutoCloseable {
         Builder connectInBackground();
 
         /**
+         * As {@link #connectInBackground()}, but {@link #open} first waits for the outcome of the first attempt, for at most so long. If the
+         * server is healthy, the very first call then works.
+         */
+        default Builder connectInBackground(Duration firstAttempt) {
+            return connectInBackground();
+        }
+
+        /**
          * Sets how long the record of a key stays after its last lease is over; 30 days if not set. Then the key is forgotten: it takes no
          * more space, and its tokens still only grow. One client a day looks for such keys. {@code leasehold forget} does it at once.
          *

@@ -41,6 +41,7 @@ public final class LeaseSpec {
         private boolean reclaims;
         private Map<String, String> attributes = Map.of();
         private Duration minimumHold = Duration.ZERO;
+        private Optional<Duration> atMostFor = Optional.empty();
         private Duration lockDelay = Duration.ZERO;
         private boolean waitsOutDeadHolder;
         private Consumer<LeaseRecord> onHeldByOther = record -> {};
@@ -60,6 +61,7 @@ public final class LeaseSpec {
         copy.reclaims = values.reclaims;
         copy.attributes = values.attributes;
         copy.minimumHold = values.minimumHold;
+        copy.atMostFor = values.atMostFor;
         copy.lockDelay = values.lockDelay;
         copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
         copy.onHeldByOther = values.onHeldByOther;
@@ -203,6 +205,23 @@ public final class LeaseSpec {
     }
 
     /**
+     * Ends the lease so long after its grant, so that a job that hangs cannot keep the key for ever. Without it, heartbeats go on for as long as the
+     * process lives.
+     *
+     * <p>The lease is then lost as {@link LossReason#EXPIRED}, and {@link Lease#remaining} never reaches beyond that moment. The work has the margin
+     * to stop: a fifth of this time or of the ttl, whichever is shorter, and the {@link #lockDelay}. Then the client frees the key, whether the work
+     * has stopped or not. Listeners can tell the reason by a {@link HeldTooLongException}.
+     *
+     * @throws IllegalArgumentException if the time is not positive
+     */
+    public LeaseSpec atMostFor(Duration longest) {
+        if (longest.isNegative() || longest.isZero()) {
+            throw new IllegalArgumentException("atMostFor is " + Durations.text(longest) + "; it must be positive");
+        }
+        return with(values -> values.atMostFor = Optional.of(longest));
+    }
+
+    /**
      * Sets how much longer than the ttl the key stays closed after a holder that did not release it: for resources that cannot
      * check tokens. A release frees the key at once.
      */
@@ -271,6 +290,11 @@ public final class LeaseSpec {
 
     public Duration minimumHold() {
         return values.minimumHold;
+    }
+
+    /** Empty if the lease has no limit. */
+    public Optional<Duration> atMostFor() {
+        return values.atMostFor;
     }
 
     public Duration lockDelay() {

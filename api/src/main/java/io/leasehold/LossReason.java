@@ -2,7 +2,7 @@ package io.leasehold;
 
 /** Why a lease ended. */
 public enum LossReason {
-    /** No beat was confirmed in time; whether somebody else holds the key now is not known. */
+    /** No beat was confirmed in time, or {@link LeaseSpec#atMostFor} is over; whether somebody else holds the key now is not known. */
     EXPIRED,
     /** The record names a later grant. */
     TAKEN_OVER,

@@ -21,6 +21,7 @@ final class CleanupSchedule {
     static final Duration DEFAULT_RETENTION = Duration.ofDays(30);
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+    private static final int PASSES = 3;
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration DAY = Duration.ofDays(1);
 
@@ -59,20 +60,23 @@ final class CleanupSchedule {
      */
     private void cleanLater() {
         Duration pause = HOUR.plusSeconds((long) (HOUR.toSeconds() * random.nextDouble()));
-        threads.requestAfter(pause, () -> clean(false));
+        threads.requestAfter(pause, () -> clean(1));
     }
 
-    /** Where the store tells no ages, the first pass only begins to observe the leases and sessions of dead clients. The second deletes them. */
-    private void clean(boolean isSecondPass) {
+    /**
+     * Where the store tells no ages, the first pass only begins to observe the leases and sessions of dead clients. The second deletes them, and the
+     * third those leases whose session the second has deleted before it came to them.
+     */
+    private void clean(int pass) {
         try {
-            if (provider.traits().capabilities().contains(Capability.FORGETS_KEYS) && (isSecondPass || isDue())) {
+            if (provider.traits().capabilities().contains(Capability.FORGETS_KEYS) && (pass > 1 || isDue())) {
                 Forgotten forgotten = provider.admin().orElseThrow().forget("", retention, DAY);
                 if (forgotten.keys() > 0) {
                     LOG.info("forgot {} keys that nobody has used for {}", forgotten.keys(), Durations.text(retention));
                 }
-                if (!isSecondPass && !forgotten.retryAfter().isZero()) {
+                if (pass < PASSES && !forgotten.retryAfter().isZero()) {
                     Duration pause = Durations.min(HOUR, forgotten.retryAfter().plusSeconds(1));
-                    threads.requestAfter(pause, () -> clean(true));
+                    threads.requestAfter(pause, () -> clean(pass + 1));
                     return;
                 }
                 cleanedNanos = clock.nanoTime();

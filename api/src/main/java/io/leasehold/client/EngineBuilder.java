@@ -61,6 +61,7 @@ public final class EngineBuilder implements LeaseClient.Builder {
     RandomGenerator random = new SecureRandom();
     boolean stopsWaitingAtShutdown = true;
     private boolean connectsInBackground;
+    private Duration firstAttempt = Duration.ZERO;
 
     /** With fewer leases, the session that keeps them together would cost more than it saves. */
     int shareFrom = 8;
@@ -162,6 +163,12 @@ public final class EngineBuilder implements LeaseClient.Builder {
     }
 
     @Override
+    public EngineBuilder connectInBackground(Duration longest) {
+        firstAttempt = longest;
+        return connectInBackground();
+    }
+
+    @Override
     public EngineBuilder retention(Duration value) {
         if (value.compareTo(CleanupSchedule.SHORTEST_RETENTION) < 0) {
             throw new IllegalArgumentException("retention is " + Durations.text(value) + "; the least is "
@@ -198,6 +205,7 @@ public final class EngineBuilder implements LeaseClient.Builder {
         try {
             if (connectsInBackground && closesProvider) {
                 connection.connectInBackground();
+                connection.awaitFirstAttempt(firstAttempt);
             } else {
                 connection.connect();
             }

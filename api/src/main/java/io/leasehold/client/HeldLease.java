@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import io.leasehold.Durations;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
@@ -15,6 +16,7 @@ import java.lang.ref.Reference;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,10 +39,19 @@ final class HeldLease {
 
     record Ended(LossReason reason) implements Phase {}
 
+    /** A length of time that began at a reading of the monotonic clock. */
+    record Span(long since, Duration length) {
+
+        long left(long now) {
+            return length.toNanos() - (now - since);
+        }
+    }
+
     /** What is to happen to a lease by itself, each once at a time. */
     enum Alarm {
         HEARTBEAT,
-        EXPIRY
+        EXPIRY,
+        LIMIT
     }
 
     final LeaseSpec spec;
@@ -53,6 +64,12 @@ final class HeldLease {
 
     /** When the client learnt of the grant. It may have waited in the queue since {@link #validFrom}. */
     final long grantedAt;
+
+    /** For so long the key stays taken at the least. */
+    volatile Span minimumHold;
+
+    /** After so long the lease ends, whatever heartbeats were confirmed; null if it has no such limit. */
+    volatile @Nullable Span limit;
 
     /** Heartbeats without an answer since the last one that had one. */
     final AtomicInteger misses = new AtomicInteger();
@@ -95,6 +112,8 @@ final class HeldLease {
         this.phase = new AtomicReference<>(window);
         this.validFrom = window.start().nano();
         this.grantedAt = clock.nanoTime();
+        this.minimumHold = new Span(grantedAt, timing.minimumHold());
+        spec.atMostFor().ifPresent(this::limitTo);
     }
 
     boolean isHeld() {
@@ -112,12 +131,33 @@ final class HeldLease {
     /** Zero if the lease is over. Ends the lease if its window is over. */
     private long remainingNanos() {
         while (phase.get() instanceof ValidityWindow window) {
-            long remaining = clock.remaining(window);
+            long remaining = withinLimit(clock.remaining(window));
             if (remaining > 0 || end(window, LossReason.EXPIRED)) {
                 return remaining;
             }
         }
         return 0;
+    }
+
+    private long withinLimit(long remaining) {
+        Span longest = limit;
+        return longest == null ? remaining : Math.max(0, Math.min(remaining, longest.left(clock.nanoTime())));
+    }
+
+    void limitTo(Duration fromNow) {
+        limit = new Span(clock.nanoTime(), Durations.min(fromNow, PendingAcquire.FOREVER));
+    }
+
+    /** The limit, if it has passed. */
+    Optional<Duration> reachedLimit() {
+        return Optional.ofNullable(limit)
+                .filter(span -> span.left(clock.nanoTime()) <= 0)
+                .map(Span::length);
+    }
+
+    /** What is left of the minimum hold; not positive if that is over. */
+    Duration holdLeft() {
+        return isUnused ? Duration.ZERO : Duration.ofNanos(minimumHold.left(clock.nanoTime()));
     }
 
     /** Ends the lease. False if it was over already. */
@@ -203,8 +243,10 @@ final class HeldLease {
 
         private final HeldLease lease;
         private final Releaser releaser;
+        private final KeepAlive keepAlive;
 
-        Handle(HeldLease lease, Releaser releaser) {
+        Handle(HeldLease lease, Releaser releaser, KeepAlive keepAlive) {
+            this.keepAlive = keepAlive;
             this.lease = lease;
             this.releaser = releaser;
         }
@@ -253,6 +295,21 @@ final class HeldLease {
             if (remaining.compareTo(minRemaining) < 0) {
                 throw new LeaseLostException(lease.fence, remaining, minRemaining);
             }
+        }
+
+        @Override
+        public void holdAtMostFor(Duration fromNow) {
+            LeaseSpec unused = lease.spec.atMostFor(fromNow); // refuses what is out of bounds
+            requireHeld(Duration.ZERO);
+            lease.limitTo(fromNow);
+            keepAlive.watchLimit(lease);
+        }
+
+        @Override
+        public void holdAtLeastFor(Duration fromNow) {
+            releaser.requireHoldable(fromNow);
+            requireHeld(Duration.ZERO);
+            lease.minimumHold = new Span(lease.clock.nanoTime(), fromNow);
         }
 
         @Override

@@ -1,5 +1,7 @@
 package io.leasehold.client;
 
+import io.leasehold.Durations;
+import io.leasehold.HeldTooLongException;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
@@ -10,6 +12,7 @@ import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +66,7 @@ final class HeldLeases {
     /** Gives the lease to the application, and starts its heartbeats. */
     Lease handle(HeldLease lease, PendingAcquire caller) {
         keepAlive.start(lease);
-        HeldLease.Handle handle = new HeldLease.Handle(lease, releaser);
+        HeldLease.Handle handle = new HeldLease.Handle(lease, releaser, keepAlive);
         leaks.track(handle, lease, caller.callSite);
         return handle;
     }
@@ -74,7 +77,14 @@ final class HeldLeases {
         leases.remove(lease.fence.leaseId());
         KeyCache.ended(lease.fence.leaseId());
         keepAlive.stop(lease);
+        Optional<Duration> limit = reason == LossReason.EXPIRED ? lease.reachedLimit() : Optional.empty();
         synchronized (lease) { // so that the end is the last that the listeners hear of it
+            limit.ifPresent(length -> threads.addEvent(() -> new LeaseEvent.BeatMissed(
+                    lease.fence,
+                    Duration.ZERO,
+                    Duration.ZERO,
+                    Optional.of(new HeldTooLongException(lease.fence, length)),
+                    now)));
             threads.addEvent(() -> reason == LossReason.RESIGNED
                     ? new LeaseEvent.Released(lease.fence, heldFor, now)
                     : new LeaseEvent.Lost(lease.fence, reason, heldFor, now));
@@ -87,8 +97,9 @@ final class HeldLeases {
                     lease.fence.key(),
                     lease.fence.token(),
                     reason,
-                    whatToCheck(reason));
+                    limit.map(HeldLeases::whatToCheck).orElseGet(() -> whatToCheck(reason)));
         }
+        limit.ifPresent(length -> releaser.releaseAfterLimit(lease, length));
         // the work of a lost lease may still run, so its key waits for the release. But an old writer must not block a
         // failover (rule 4.3)
         boolean isNeverReleased = lease.isForgotten;
@@ -96,6 +107,10 @@ final class HeldLeases {
                 && lease.timing.lockDelay().isZero()) {
             releaser.releaseLost(lease, Duration.ZERO);
         }
+    }
+
+    private static String whatToCheck(Duration limit) {
+        return "it has reached its limit of " + Durations.text(limit) + " (atMostFor); check what its work waits for";
     }
 
     private static String whatToCheck(LossReason reason) {
@@ -127,7 +142,7 @@ final class HeldLeases {
     List<Lease> handles() {
         return leases.values().stream()
                 .filter(HeldLease::isHeld)
-                .map(lease -> (Lease) new HeldLease.Handle(lease, releaser))
+                .map(lease -> (Lease) new HeldLease.Handle(lease, releaser, keepAlive))
                 .toList();
     }
 

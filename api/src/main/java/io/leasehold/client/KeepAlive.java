@@ -74,7 +74,16 @@ final class KeepAlive {
         }
     }
 
+    void watchLimit(HeldLease lease) {
+        HeldLease.Span limit = lease.limit;
+        if (limit != null && lease.isHeld()) {
+            lease.schedule(
+                    Alarm.LIMIT, threads.scheduler, () -> watchLimit(lease), untilAfter(limit.length(), limit.since()));
+        }
+    }
+
     void start(HeldLease lease) {
+        watchLimit(lease);
         heartbeatAfter(lease, jittered(lease.timing.period()), lease.validFrom);
     }
 

@@ -29,6 +29,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,6 +58,7 @@ final class ProviderConnection implements AutoCloseable {
     private volatile @Nullable WriteLeaseProvider provider; // null until it is open
     private volatile Throwable connectFailure = new LeaseUnavailableException("the first attempt is under way");
     private final Set<CompletableFuture<WriteLeaseProvider>> whenConnected = ConcurrentHashMap.newKeySet();
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private volatile boolean isClosed;
     private volatile @Nullable Long silentSince; // written under the monitor
     private boolean outage;
@@ -89,8 +92,18 @@ final class ProviderConnection implements AutoCloseable {
                 }
                 connectFailure = e;
                 LeaseScheduler.Timer unused = threads.scheduler.schedule(this::connectInBackground, CONNECT_AGAIN);
+            } finally {
+                firstAttempt.countDown();
             }
         });
+    }
+
+    void awaitFirstAttempt(Duration longest) {
+        try {
+            boolean unused = firstAttempt.await(TimeUnit.NANOSECONDS.convert(longest), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private WriteLeaseProvider connected() {

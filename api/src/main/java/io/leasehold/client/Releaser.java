@@ -80,9 +80,7 @@ final class Releaser {
     void release(HeldLease lease) throws InterruptedException {
         calls.run(() -> {
             lease.end(LossReason.RESIGNED);
-            Duration hold = lease.isUnused
-                    ? Duration.ZERO
-                    : lease.timing.minimumHold().minusNanos(clock.nanoTime() - lease.grantedAt);
+            Duration hold = lease.holdLeft();
             if (lease.endReason() != LossReason.RESIGNED) {
                 releaseLost(lease, hold);
             } else if (!lease.isFreed) {
@@ -95,6 +93,16 @@ final class Releaser {
             }
             return lease;
         });
+    }
+
+    void requireHoldable(Duration minimumHold) {
+        Timing.requireHoldable(minimumHold, provider.traits());
+    }
+
+    /** The work may hang, so nobody may ever release this lease. If the application does, the key is free earlier. */
+    void releaseAfterLimit(HeldLease lease, Duration limit) {
+        Duration delay = Durations.max(lease.timing.graceAfter(limit), lease.holdLeft());
+        threads.requestAfter(delay, () -> releaseLost(lease, Duration.ZERO));
     }
 
     /** The record may still name a lease that was lost, and others would wait for nothing. */

@@ -37,20 +37,25 @@ record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, 
             ttl = Duration.ofMillis(ttl.toMillis() + 1);
         }
         requireNotNegative("lock-delay", spec.lockDelay());
-        requireNotNegative("minimum hold", spec.minimumHold());
         if (spec.lockDelay().compareTo(largest.minus(ttl)) > 0) {
             throw new IllegalArgumentException("ttl " + Durations.text(ttl) + " and lock-delay "
                     + Durations.text(spec.lockDelay()) + " together exceed " + Durations.text(largest)
                     + ", the provider's largest ttl");
         }
-        if (spec.minimumHold().compareTo(largest) > 0) {
-            throw new IllegalArgumentException("minimum hold is " + Durations.text(spec.minimumHold())
-                    + "; the most is " + Durations.text(largest) + ", the provider's largest ttl");
-        }
+        requireHoldable(spec.minimumHold(), traits);
         Duration period = spec.heartbeatPeriod().orElse(part(ttl, 5));
         Timing timing = new Timing(ttl, spec.lockDelay(), spec.margin(), period, spec.minimumHold());
         timing.requireConsistent();
         return timing;
+    }
+
+    static void requireHoldable(Duration minimumHold, ProviderTraits traits) {
+        requireNotNegative("minimum hold", minimumHold);
+        Duration largest = traits.largestTtl();
+        if (minimumHold.compareTo(largest) > 0) {
+            throw new IllegalArgumentException("minimum hold is " + Durations.text(minimumHold) + "; the most is "
+                    + Durations.text(largest) + ", the provider's largest ttl");
+        }
     }
 
     private static void requireNotNegative(String what, Duration value) {
@@ -107,6 +112,11 @@ record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, 
             timeout = part(timeout, 2);
         }
         return timeout;
+    }
+
+    /** How long the key stays closed after a lease has reached this limit, so that its work can stop. */
+    Duration graceAfter(Duration limit) {
+        return lockDelay.plusNanos((long) (Durations.min(ttl, limit).toNanos() * margin));
     }
 
     /** How long one acquire or release may take. */

@@ -54,7 +54,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
         } else if (place.isEmpty()) {
             plan = withoutPlace(record, caller.pace, ofTtl);
         } else {
-            plan = inFront == 0 ? asFirst(record, caller.pace, ofClaim) : new WaitPlan(ofTtl, List.of(), true);
+            plan = inFront == 0 ? asFirst(record, caller.pace, ofClaim) : inQueue(record, inFront, caller.pace, ofTtl);
         }
         Duration jittered = Duration.ofNanos((long) (plan.untilNextPoll.toNanos() * (1 + random.nextDouble() / 10)));
         Duration poll = Durations.max(
@@ -88,6 +88,13 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
         return new WaitPlan(longest, keys, true);
     }
 
+    /** A place at the end of a full queue may be lost, and nobody tells the caller. It notices that when its turn is overdue. */
+    private static WaitPlan inQueue(LeaseRecord record, int inFront, Pace pace, Duration longest) {
+        boolean mayLosePlace = LeaseRules.missedTurnsForPlace(record) > 0 && pace.missedTurns() >= TURNS_TO_MEASURE;
+        Duration overdue = SLOW_TURN.plus(pace.averageTurn().multipliedBy(2L * inFront));
+        return new WaitPlan(mayLosePlace ? Durations.min(longest, overdue) : longest, List.of(), true);
+    }
+
     /** No mailbox notifies a caller without a place. It polls for one before the queue has had its turns, and watches the key where that is cheap. */
     private static WaitPlan withoutPlace(LeaseRecord record, Pace pace, Duration longest) {
         int inFront = record.queue().size();
@@ -110,6 +117,8 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
                 : Durations.max(
                         pace.averageTurn().multipliedBy(needed - pace.missedTurns()),
                         pace.waited().dividedBy(2));
-        return Durations.min(expected, LONGEST_POLL_OF_CROWD);
+        // a few large waiters fill a queue too, and are gone soon
+        Duration known = Durations.max(pace.waited(), pace.lastWait());
+        return Durations.min(Durations.min(expected, known), LONGEST_POLL_OF_CROWD);
     }
 }

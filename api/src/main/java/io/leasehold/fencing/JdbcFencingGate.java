@@ -1,5 +1,6 @@
 package io.leasehold.fencing;
 
+import io.leasehold.Durations;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.InvalidLeaseRecordException;
@@ -12,6 +13,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +47,10 @@ import org.jspecify.annotations.Nullable;
  *       starts again at the update.
  * </ul>
  *
+ * <p><b>In two steps.</b> With {@link #write}, transactions of one lease take turns, and one that is paused keeps its successor out. To avoid both,
+ * commit an {@link #announce} before the first read under a lease, and call {@link #confirm} just before each commit. A commit of an older holder
+ * then either precedes the announcement, so that the successor reads it, or is refused. Both ways can be mixed on one table.
+ *
  * <p>Not thread-safe, as connections are not: one gate per connection, made anew whenever convenient.
  */
 public final class JdbcFencingGate implements FencingGate {
@@ -63,18 +71,36 @@ public final class JdbcFencingGate implements FencingGate {
     private static final String FIND = "SELECT term, generation, lease_id FROM leasehold_gate WHERE lease_key = ?";
     private static final String INSERT =
             "INSERT INTO leasehold_gate (lease_key, term, generation, lease_id) VALUES (?, ?, ?, ?)";
+    private static final String LOCK = "UPDATE leasehold_gate SET term = term WHERE lease_key = ?";
+    private static final Map<String, String> SHARED_LOCKS =
+            Map.of("PostgreSQL", " FOR SHARE", "MariaDB", " LOCK IN SHARE MODE", "MySQL", " LOCK IN SHARE MODE");
     private static final int SQLITE_CONSTRAINT = 19;
 
     private final Connection connection;
+    private final int timeoutSeconds;
     private boolean writing;
 
-    private JdbcFencingGate(Connection connection) {
+    private JdbcFencingGate(Connection connection, int timeoutSeconds) {
+        this.timeoutSeconds = timeoutSeconds;
         this.connection = connection;
     }
 
     /** A gate over a connection, which needs auto-commit off whenever the gate is passed. The gate does not close it. */
     public static JdbcFencingGate on(Connection connection) {
-        return new JdbcFencingGate(connection);
+        return new JdbcFencingGate(connection, 0);
+    }
+
+    /**
+     * A gate whose statements wait for another transaction only so long. Then the driver throws an {@link SQLException}, and the caller rolls back.
+     *
+     * @param timeout positive; rounded up to whole seconds
+     */
+    public static JdbcFencingGate on(Connection connection, Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; it must be positive");
+        }
+        return new JdbcFencingGate(connection, (int)
+                Math.min(Integer.MAX_VALUE, timeout.minusNanos(1).toSeconds() + 1));
     }
 
     /**
@@ -102,9 +128,7 @@ public final class JdbcFencingGate implements FencingGate {
         if (writing) {
             throw GateCheck.reentered(fence);
         }
-        if (connection.getAutoCommit()) {
-            throw new UnsafeBackendException("auto-commit of the gate's connection", "on", "off");
-        }
+        requireTransaction();
         admit(fence);
         writing = true;
         try {
@@ -114,12 +138,63 @@ public final class JdbcFencingGate implements FencingGate {
         }
     }
 
+    /**
+     * Reads the highest fence of a key, as this transaction sees it. Locks nothing.
+     *
+     * @throws SQLException the database's own refusal
+     */
+    public Optional<Fence> highest(String key) throws SQLException {
+        return find(FIND, key);
+    }
+
+    /**
+     * Raises the gate to this fence. Commit at once, and before anything is read under the lease.
+     *
+     * @throws io.leasehold.StaleTokenException if a newer holder was here
+     * @throws SQLException the database's own refusal: roll back; a repetition is safe
+     */
+    public void announce(Fence fence) throws SQLException {
+        requireTransaction();
+        // an update that finds no row locks a gap on InnoDB, and two such locks let the inserts deadlock
+        if (highest(fence.key()).isPresent() || !insert(fence)) {
+            admit(fence);
+        }
+    }
+
+    /**
+     * Checks that the gate still stands at this fence, and keeps it there until the transaction ends. On PostgreSQL, MariaDB and MySQL, transactions
+     * of the same lease do not wait for each other here.
+     *
+     * @throws io.leasehold.StaleTokenException if a newer holder was here
+     * @throws LeaseUnavailableException if the fence was not announced, so that what the transaction has read may be out of date
+     * @throws SQLException the database's own refusal: roll back
+     */
+    public void confirm(Fence fence) throws SQLException {
+        requireTransaction();
+        String lock = SHARED_LOCKS.getOrDefault(connection.getMetaData().getDatabaseProductName(), "");
+        if (lock.isEmpty()) {
+            boolean unused = update(LOCK, fence.key());
+        }
+        Optional<Fence> highest = find(FIND + lock, fence.key());
+        GateCheck.require(fence, highest.orElse(null));
+        if (!highest.equals(Optional.of(fence))) {
+            throw new LeaseUnavailableException(
+                    "the gate of this database does not know " + fence + "; roll back, announce it and repeat");
+        }
+    }
+
+    private void requireTransaction() throws SQLException {
+        if (connection.getAutoCommit()) {
+            throw new UnsafeBackendException("auto-commit of the gate's connection", "on", "off");
+        }
+    }
+
     private void admit(Fence fence) throws SQLException {
         for (int tried = 0; tried < TRIES; tried++) {
             if (raise(fence)) {
                 return;
             }
-            Optional<Fence> highest = find(fence.key());
+            Optional<Fence> highest = highest(fence.key());
             if (highest.isPresent()) {
                 GateCheck.require(fence, highest.get()); // passes if the row was made after the update looked
             } else if (insert(fence)) {
@@ -147,13 +222,12 @@ public final class JdbcFencingGate implements FencingGate {
                 leaseId);
     }
 
-    private Optional<Fence> find(String key) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(FIND)) {
-            statement.setString(1, key);
+    private Optional<Fence> find(String sql, String key) throws SQLException {
+        return run(sql, List.of(key), statement -> {
             try (ResultSet row = statement.executeQuery()) {
                 return row.next() ? Optional.of(fence(key, row)) : Optional.empty();
             }
-        }
+        });
     }
 
     private static Fence fence(String key, ResultSet row) throws SQLException {
@@ -200,11 +274,30 @@ public final class JdbcFencingGate implements FencingGate {
     }
 
     private boolean update(String sql, Object... values) throws SQLException {
+        return run(sql, List.of(values), statement -> statement.executeUpdate() == 1);
+    }
+
+    private interface Execution<T> {
+        T of(PreparedStatement statement) throws SQLException;
+    }
+
+    private <T> T run(String sql, List<Object> values, Execution<T> execution) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            for (int i = 0; i < values.length; i++) {
-                statement.setObject(i + 1, values[i]);
+            for (int i = 0; i < values.size(); i++) {
+                statement.setObject(i + 1, values.get(i));
             }
-            return statement.executeUpdate() == 1;
+            if (timeoutSeconds == 0) {
+                return execution.of(statement);
+            }
+            int usual = statement.getQueryTimeout();
+            statement.setQueryTimeout(timeoutSeconds);
+            try {
+                return execution.of(statement);
+            } finally {
+                if (!connection.isClosed()) {
+                    statement.setQueryTimeout(usual); // H2 keeps it for the whole connection
+                }
+            }
         }
     }
 }

@@ -68,9 +68,11 @@ final class OwnSession implements SharedHeartbeat {
     private OptionalLong extendedNanos = OptionalLong.empty();
 
     private long beat;
+    /** The last that was confirmed; 0 if the session has no record yet. */
+    private long writtenBeat;
+
     private int slots;
     private int reserved;
-    private boolean wasWritten;
     private boolean isFailing;
     private boolean isOver;
 
@@ -103,6 +105,47 @@ final class OwnSession implements SharedHeartbeat {
 
     void unreserve() {
         reserved--;
+    }
+
+    /**
+     * Writes the session before any record names it. Then a session that is missing was deleted, and never comes back. Otherwise an observer could see it
+     * missing before its first heartbeat and after its deletion, and take the time between for silence.
+     *
+     * @return false if it may not exist
+     */
+    boolean create(Duration timeout) throws InterruptedException {
+        synchronized (all) {
+            if (writtenBeat > 0) {
+                return true;
+            }
+        }
+        Session empty = new Session(
+                key,
+                group.ttl(),
+                1,
+                new BitSet(),
+                new BitSet(),
+                false,
+                memory.wallTime().plus(group.ttl()));
+        try {
+            Written answer = store.compareAndSet(key, Version.ABSENT, empty.record(life), timeout);
+            synchronized (all) {
+                if (writtenBeat == 0) { // if it was refused, the heartbeat of another lease was faster
+                    version = answer.version();
+                    beat = 1;
+                    writtenBeat = 1;
+                }
+            }
+            return true;
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception e) {
+            LOG.debug("session '{}' could not be created; the lease sends its own heartbeat", key, e);
+            synchronized (all) {
+                isFailing |= writtenBeat == 0;
+            }
+            return false;
+        }
     }
 
     boolean admit(LeaseGuard lease, int slot) {
@@ -204,7 +247,7 @@ final class OwnSession implements SharedHeartbeat {
                 synchronized (all) {
                     version = answer.version();
                     extendedNanos = OptionalLong.of(sent);
-                    wasWritten = true;
+                    writtenBeat = write.get().record().generation();
                 }
                 return true;
             }
@@ -226,7 +269,7 @@ final class OwnSession implements SharedHeartbeat {
             version = Optional.of(found.map(Stored::version).orElse(Version.ABSENT));
             changed.or(now.look());
             dropAll(member -> changed.get(member.slot()));
-            boolean isLost = now.beat() == 0 && wasWritten;
+            boolean isLost = now.beat() < writtenBeat;
             beat = Math.max(beat, now.beat());
             if (now.isOver() || isLost) {
                 end();
@@ -363,7 +406,7 @@ final class OwnSession implements SharedHeartbeat {
     void deleteIfUnused(Deadline deadline) {
         Optional<Version> last;
         synchronized (all) {
-            last = wasWritten && isUnused() ? version : Optional.empty();
+            last = writtenBeat > 0 && isUnused() ? version : Optional.empty();
         }
         try {
             if (last.isPresent() && !deadline.left().isZero()) {

@@ -11,6 +11,7 @@ import io.leasehold.recordstore.Memory.Known;
 import io.leasehold.recordstore.OwnSessions.Slot;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Written;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.LeaseRules.Moment;
 import io.leasehold.spi.LeaseRules.Transition;
@@ -70,12 +71,15 @@ final class Protocol {
         sessions.drop(guard.leaseId()); // the record may soon name another slot, or none
         Optional<Slot> slot = beat.mayBeShared() ? Optional.of(sessions.reserve(guard)) : Optional.empty();
         try {
+            Deadline deadline = new Deadline(timeout, memory.clock);
+            boolean isShared = slot.isPresent() && slot.get().session().create(timeout.dividedBy(2));
+            Optional<Slot> named = isShared ? slot : Optional.empty();
             HeartbeatCall call =
-                    new HeartbeatCall(this, beat, slot.map(Slot::name).orElse(""), timeout);
+                    new HeartbeatCall(this, beat, named.map(Slot::name).orElse(""), deadline.left());
             Optional<HeartbeatResult> atOnce = call.answerAtOnce();
             HeartbeatResult result = atOnce.isPresent() ? atOnce.get() : call.run();
             return result instanceof StillHeld held
-                    ? new StillHeld(held.guard(), slot.flatMap(named -> sessions.join(guard, named)))
+                    ? new StillHeld(held.guard(), named.flatMap(own -> sessions.join(guard, own)))
                     : result;
         } finally {
             slot.ifPresent(sessions::unreserve);

@@ -77,6 +77,13 @@ final class QueueRules {
         if (request.term() > record.term() || (place.isEmpty() && turnWasMissed)) {
             return List.of();
         }
+        if (hasExpired
+                && LeaseRules.isMinimumHold(
+                        record)) { // it ends by several clocks, and the fastest need not be in front
+            return record.queue().stream()
+                    .filter(waiter -> !waiter.leaseId().equals(request.leaseId()))
+                    .toList();
+        }
         return record.queue().subList(place.orElse(-1) + 1, record.queue().size());
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.cli;
 
+import io.leasehold.Durations;
 import io.leasehold.Fence;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
@@ -15,7 +16,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -73,7 +74,7 @@ final class ExecCommands {
                       leasehold exec demo -- sh -c 'echo "I am $LEASEHOLD_TOKEN"'""",
             customSynopsis = """
                     leasehold exec [--provider URI] [--ttl TIME] [--wait TIME] [--term N|latest]
-                                          [--grace TIME] [--json] KEY -- COMMAND...""")
+                                          [--grace TIME] [--at-most-for TIME] [--json] KEY -- COMMAND...""")
     static final class ExecCommand extends LeasedCommand {
 
         @Option(names = "--wait", paramLabel = "TIME", defaultValue = "1m", description = """
@@ -106,7 +107,7 @@ final class ExecCommands {
             footer = "  leasehold elect --provider etcd://db1:2379 report-leader -- ./serve.sh",
             customSynopsis = """
                     leasehold elect [--provider URI] [--ttl TIME] [--rest TIME] [--term N|latest]
-                                           [--grace TIME] [--json] KEY -- COMMAND...""")
+                                           [--grace TIME] [--at-most-for TIME] [--json] KEY -- COMMAND...""")
     static final class ElectCommand extends LeasedCommand {
 
         @Option(names = "--rest", paramLabel = "TIME", defaultValue = "5s", description = """
@@ -175,6 +176,10 @@ final class ExecCommands {
                 How long COMMAND may take to end after TERM. Default: ${DEFAULT-VALUE}.""")
         private Duration grace = Duration.ZERO;
 
+        @Option(names = "--at-most-for", paramLabel = "TIME", description = """
+                End the lease after this time, so that a COMMAND that hangs is stopped as after any loss. Default: no limit.""")
+        private @Nullable Duration atMostFor;
+
         @Option(names = "--term", paramLabel = "N", defaultValue = "1", description = """
                 The replication term of your database. Refused if a higher term was published. Use 'latest' to accept the \
                 published term. Default: ${DEFAULT-VALUE}.""")
@@ -187,6 +192,9 @@ final class ExecCommands {
 
         /** Refuses options that are out of their limits, before anything is started. */
         final void validate() {
+            if (atMostFor != null) {
+                Arguments.requireAtLeast(SMALLEST_TTL, "--at-most-for", atMostFor);
+            }
             LeaseSpec unused = spec();
             Arguments.requireAtLeast(SMALLEST_TTL, "--ttl", ttl);
             Arguments.requireAtLeast(Duration.ZERO, "--grace", grace);
@@ -195,6 +203,7 @@ final class ExecCommands {
 
         private LeaseSpec spec() {
             LeaseSpec spec = LeaseSpec.of(key).ttl(ttl).waitOutDeadHolder();
+            spec = atMostFor == null ? spec : spec.atMostFor(atMostFor);
             return term.equals("latest") ? spec.latestTerm() : spec.term(Arguments.term(term));
         }
 
@@ -221,14 +230,18 @@ final class ExecCommands {
         private ChildProcess prepareChild() throws IOException, InterruptedException {
             Map<String, String> environment = Map.of("LEASEHOLD_KEY", key, "LEASEHOLD_HOLDER", holder.text());
             // others get KEY a fifth of the ttl after the loss; the rest of it is for clocks that run at other rates
-            Duration graceAfterLoss = Collections.min(List.of(grace, ttl.dividedBy(10)));
+            Duration graceAfterLoss = Durations.min(grace, shortestLife().dividedBy(10));
             return ChildProcess.prepare(command, environment, graceAfterLoss, console);
+        }
+
+        private Duration shortestLife() {
+            return atMostFor == null ? ttl : Durations.min(ttl, atMostFor);
         }
 
         /** Runs COMMAND until it ends or the lease is lost. Releases the lease when no process of COMMAND is left. */
         final int runWhileHeld(ChildProcess.Signals signals, ChildProcess child, Lease lease)
                 throws InterruptedException {
-            Duration period = Collections.min(List.of(ttl.dividedBy(50), Duration.ofMillis(250)));
+            Duration period = Durations.min(shortestLife().dividedBy(50), Duration.ofMillis(250));
             try (lease;
                     child) {
                 child.extendDeadline(lease);

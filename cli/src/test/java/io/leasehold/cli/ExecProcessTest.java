@@ -215,6 +215,15 @@ class ExecProcessTest {
         awaitEnd(session);
     }
 
+    @Test
+    void aCommandThatHangsIsStoppedAtItsLimitAndTheNextOneRuns() throws InterruptedException {
+        RunningCommand hangs = exec("--at-most-for 3s", "trap '' TERM; " + SLEEPER);
+        long session = awaitSession(hangs);
+        RunningCommand next = exec("--wait forever", "! grep -qs '^State:.[^Z]' /proc/" + session + "/status");
+        assertThat(hangs.exitCode()).isEqualTo(79);
+        assertThat(next.exitCode()).as("the first command had ended").isZero();
+    }
+
     private Duration takeoverBound() {
         try (LeaseClient client = LeaseClient.open(provider)) {
             return client.traits().takeoverBound().at(Duration.ofSeconds(3));

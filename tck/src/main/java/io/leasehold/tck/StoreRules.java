@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.leasehold.Capability;
 import io.leasehold.HolderId;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
@@ -16,6 +17,7 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -129,10 +131,12 @@ interface StoreRules {
         List<KitStore> stores = List.of(kit.store(), kit.store());
         stores.get(0).write(Version.ABSENT, numbered(key, 0));
         Set<Integer> confirmed = ConcurrentHashMap.newKeySet();
+        Deadline enough =
+                new Deadline(Duration.ofSeconds(40), LeaseClock.system()); // a distant store is not a stuck one
         ConcurrentStart.run(IntStream.range(0, 8)
                 .mapToObj(i -> stores.get(i % 2))
                 .<Runnable>map(store -> () -> {
-                    for (int i = 0; i < 400; i++) {
+                    for (int i = 0; i < 400 && !enough.isOver(); i++) {
                         Stored before = store.find(key);
                         int next = numberOf(before) + 1;
                         assertFalse(

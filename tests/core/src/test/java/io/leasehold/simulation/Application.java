@@ -46,6 +46,9 @@ final class Application {
                 .minimumHold(VirtualTime.seconds(scenario.minimumHold));
         chosen = chance.of(0.5) ? chosen.latestTerm() : chosen.term(world::term);
         chosen = isShortLived ? chosen.waitOutDeadHolder() : chosen;
+        if (scenario.atMostFor > 0 && !world.hasReleasedClients()) {
+            chosen = chosen.atMostFor(VirtualTime.seconds(scenario.atMostFor));
+        }
         if (!scenario.variesSpecs) {
             return chosen;
         }
@@ -76,6 +79,7 @@ final class Application {
         String name = "node-%03d-%04d-5e0c91aa".formatted(number, ++starts);
         Node started = new Node(world, new Machine(world.time, name, roundTrip, rate, clockOffset), builder -> builder);
         node = started;
+        world.progress.restarted(this);
         started.machine.task(delay, () -> ask(started));
     }
 
@@ -148,7 +152,8 @@ final class Application {
         world.safety.ended(lease);
         world.progress.finished(lease);
         try {
-            Optional<HolderId> successor = world.takeSuccessor();
+            Optional<HolderId> successor =
+                    world.progress.hasReachedLimit(lease) ? Optional.empty() : world.takeSuccessor();
             if (successor.isPresent()) {
                 lease.handOver(successor.get());
             } else {

@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -30,6 +32,8 @@ final class Builds {
     /** The classes that each build has for itself. */
     private static final Pattern OWN = Pattern.compile(
             "io\\.leasehold\\.(client\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
+
+    private static final Set<ClientCode> RELEASED = ConcurrentHashMap.newKeySet();
 
     private Builds() {}
 
@@ -63,7 +67,13 @@ final class Builds {
                 files.add(write(directory, file, git("show", commit + ":" + path)));
             }
         }
-        return load(files, directory);
+        ClientCode code = load(files, directory);
+        RELEASED.add(code);
+        return code;
+    }
+
+    static boolean isReleased(ClientCode code) {
+        return RELEASED.contains(code);
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

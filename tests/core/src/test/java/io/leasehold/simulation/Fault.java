@@ -68,6 +68,7 @@ enum Fault {
         world.server.restart(down, lost).forEach(world.safety::wentBack);
         world.progress.disturb(down + world.scenario.ttl / 4 + 3); // requests time out, and clients pause after that
         if (lost > 0) {
+            world.progress.wentBack();
             world.operator.repeatTerm();
         }
     }

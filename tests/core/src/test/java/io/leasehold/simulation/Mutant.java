@@ -17,6 +17,8 @@ enum Mutant {
             "true"),
     SESSION_CHECKS_NO_RECORD("recordstore/OwnSession.java", "if (!asked.isEmpty()) {", "if (false) {"),
 
+    LIMIT_FREES_NO_KEY(
+            "client/HeldLeases.java", "limit.ifPresent(length -> releaser.releaseAfterLimit(lease, length));", ""),
     CLAIM_GIVEN_TO_THE_APPLICATION("client/Acquirer.java", "&& isUnconfirmed(turn)", "&& false"),
     TURN_COUNTED_FROM_ITS_NOTIFICATION(
             "client/Acquirer.java",
@@ -45,6 +47,8 @@ enum Mutant {
     FORGOTTEN_BY_THE_WALL_CLOCK("recordstore/Cleanup.java", "return remaining.isZero();", "return true;"),
     DEAD_WAITERS_KEEP_A_RECORD("recordstore/Cleanup.java", "record.toBuilder().queue(List.of()).build()", "record"),
     SESSION_DROPS_LIVING_LEASES("recordstore/OwnSession.java", "(BitSet) keeps.clone()", "new BitSet()"),
+    SESSION_NAMED_BEFORE_IT_EXISTS(
+            "recordstore/Protocol.java", "&& slot.get().session().create(timeout.dividedBy(2))", ""),
     MISSING_SESSION_COUNTS_AS_DEAD("recordstore/Memory.java", "session.beat() == 0 && ofSession", "false && ofSession");
 
     final String file;

@@ -5,6 +5,7 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseUnavailableException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -78,10 +79,14 @@ final class Operator {
     }
 
     private void run(Command command) {
+        double start = world.time.now();
         try {
             command.run(node.client.admin());
         } catch (LeaseException | InterruptedException e) {
-            world.progress.failed(node, e);
+            if (!(e instanceof LeaseUnavailableException
+                    && world.progress.wasDisturbedSince(start))) { // its timeout may outlast a fault
+                world.progress.failed(node, e);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.HeldTooLongException;
 import io.leasehold.Lease;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseFencedException;
@@ -32,7 +33,10 @@ final class Progress {
 
     private final Map<LeaseId, Node> askers = new HashMap<>();
     private final Set<LeaseId> lost = new HashSet<>();
+    private final Set<LeaseId> heldTooLong = new HashSet<>();
+
     private Lease inUse;
+    private LeaseId lastGranted;
     private Node user;
     private double grantedAt = NEVER;
     private double usedUntil;
@@ -83,6 +87,19 @@ final class Progress {
         return Math.max(disturbedUntil, node.machine.troubledUntil()) > now() - 1.5 * scenario.expiry();
     }
 
+    void restarted(Application application) {
+        waits.remove(application);
+    }
+
+    /** The places in a queue that a failover has brought back may be those of attempts that are over. */
+    void wentBack() {
+        world.server.record(World.KEY).queue().forEach(waiter -> lost.add(waiter.leaseId()));
+    }
+
+    boolean wasDisturbedSince(double time) {
+        return disturbedUntil >= time;
+    }
+
     void asked(Application application) {
         waits.remove(application);
         waits.put(application, new Wait(now()));
@@ -123,6 +140,8 @@ final class Progress {
         boolean isCalm = !isAfterFault() && !isDisturbed(application.node);
         double window = VirtualTime.seconds(application.spec.ttl()) * (1 - application.spec.margin());
         double remaining = VirtualTime.seconds(lease.remaining());
+        window = Math.min(
+                window, application.spec.atMostFor().map(VirtualTime::seconds).orElse(window));
         if (isCalm && remaining < window - scenario.expiry() / 50 - delay()) {
             world.fail(Check.SHORT_WINDOW, "%.2f s of %.2f s remain", remaining, window);
         }
@@ -130,6 +149,7 @@ final class Progress {
             world.fail(Check.MINIMUM_HOLD, "the last grant was %.3f s ago", now() - grantedAt);
         }
         inUse = lease;
+        lastGranted = lease.fence().leaseId();
         user = application.node;
         grantedAt = now();
         wantedSince = Scenario.FOREVER;
@@ -146,6 +166,10 @@ final class Progress {
         usedUntil = Math.max(now(), grantedAt + 1.15 * scenario.minimumHold);
     }
 
+    boolean hasReachedLimit(Lease lease) {
+        return heldTooLong.contains(lease.fence().leaseId());
+    }
+
     void crashed(Node node) {
         if (inUse != null && user == node) {
             endUse();
@@ -159,6 +183,12 @@ final class Progress {
         } else if (event instanceof LeaseEvent.ReleaseAnswered answer
                 && !answer.outcome().equals("released")) {
             lost.add(answer.leaseId()); // a failover may bring its place back
+        } else if (event instanceof LeaseEvent.BeatMissed miss
+                && miss.cause().orElse(null) instanceof HeldTooLongException) {
+            heldTooLong.add(miss.fence().leaseId());
+        } else if (event instanceof LeaseEvent.Lost loss
+                && heldTooLong.contains(loss.fence().leaseId())) {
+            reachedLimit(node, loss);
         } else if (event instanceof LeaseEvent.Lost loss) {
             lost.add(loss.fence().leaseId());
             if (!isDisturbed(node) && !world.deletedByHand.contains(loss.fence().key())) {
@@ -167,6 +197,20 @@ final class Progress {
         }
         if (inUse != null && user == node && !inUse.isHeld()) {
             endUse();
+        }
+    }
+
+    /** No fault: the key is idle only for the time that the work has to stop. */
+    private void reachedLimit(Node node, LeaseEvent.Lost loss) {
+        world.count("leases that reached their limit");
+        double held = VirtualTime.seconds(loss.held());
+        if (held < scenario.atMostFor - 0.001 || (held > scenario.atMostFor + 0.01 && !isDisturbed(node))) {
+            world.fail(Check.LOSS, "%s reached its limit after %.3f s", loss.fence(), held);
+        }
+        if (loss.fence().leaseId().equals(lastGranted)) {
+            endUse();
+            usedUntil = Math.max(
+                    usedUntil, now() + 1.15 * (0.4 * Math.min(scenario.ttl, scenario.atMostFor) + scenario.lockDelay));
         }
     }
 
@@ -271,7 +315,8 @@ final class Progress {
                 || isDisturbed(application.node)
                 || application.node.isGone()) {
             wait.overtaken = 0;
-        } else if (++wait.overtaken > 4 * scenario.clients + 20) {
+        } else if (++wait.overtaken
+                > (scenario.variesSpecs && queueWasFullAt >= wait.since ? 2 : 1) * (4 * scenario.clients + 20)) {
             world.fail(Check.OVERTAKEN, "%s, %d times since %.3f", application.holder(), wait.overtaken, wait.since);
         }
     }

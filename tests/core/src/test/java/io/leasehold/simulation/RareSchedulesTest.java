@@ -35,6 +35,7 @@ class RareSchedulesTest {
             Mutant.TURN_COUNTED_FROM_ITS_NOTIFICATION, RareSchedulesTest::waiterIsPausedAcrossItsTurn,
             Mutant.WINDOW_COUNTED_FROM_THE_ANSWER, RareSchedulesTest::holderIsPausedBeforeTheAnswerToItsHeartbeat,
             Mutant.FIRST_GRANT_IGNORES_THE_CLEANUP, RareSchedulesTest::forgottenKeyIsUsedAgain,
+            Mutant.SESSION_NAMED_BEFORE_IT_EXISTS, RareSchedulesTest::observerSleepsThroughTheLifeOfASession,
             Mutant.MISSING_SESSION_COUNTS_AS_DEAD, RareSchedulesTest::livingSessionIsDeleted));
 
     static Set<Mutant> mutants() {
@@ -52,7 +53,7 @@ class RareSchedulesTest {
     private static Map<Check, String> failures(Mutant mutant, ClientCode code) {
         Scenario scenario = new Scenario();
         scenario.hasAges = true;
-        scenario.shareFrom = mutant == Mutant.MISSING_SESSION_COUNTS_AS_DEAD ? 1 : 8;
+        scenario.shareFrom = mutant.name().contains("SESSION") ? 1 : 8;
         World world = World.of(scenario, code);
         world.progress.disturb(Scenario.FOREVER);
         return world.play(() -> {
@@ -119,6 +120,18 @@ class RareSchedulesTest {
         world.time.pass(3 * TTL);
         world.server.keys(LeaseAdmin.SESSIONS).forEach(world.server::deleteByHand);
         Optional<Lease> second = world.node("second").client.tryAcquire(SPEC);
+        world.time.pass(TTL);
+        assertThat(held.join().isHeld()).isEqualTo(second.isEmpty());
+    }
+
+    private static void observerSleepsThroughTheLifeOfASession(World world) throws InterruptedException {
+        CompletableFuture<Lease> held = use(world, world.node("first"));
+        LeaseClient observer = world.node("second").client;
+        world.time.pass(0.3 * TTL); // after the heartbeat that names the session, and before that of the session
+        assertThat(observer.tryAcquire(SPEC)).isEmpty();
+        world.time.pass(2 * TTL);
+        world.server.keys(LeaseAdmin.SESSIONS).forEach(world.server::deleteByHand);
+        Optional<Lease> second = observer.tryAcquire(SPEC);
         world.time.pass(TTL);
         assertThat(held.join().isHeld()).isEqualTo(second.isEmpty());
     }

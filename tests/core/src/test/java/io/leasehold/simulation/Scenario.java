@@ -53,6 +53,10 @@ final class Scenario {
     double ttl = 15;
     double lockDelay;
     double minimumHold;
+
+    /** Zero for none. */
+    double atMostFor;
+
     boolean variesSpecs;
 
     boolean hasOperator;
@@ -66,6 +70,7 @@ final class Scenario {
         if (chance.of(0.25)) {
             scenario.chooseStorms(chance);
         }
+        scenario.atMostFor = chance.of(0.15) ? Math.max(0.5, scenario.work * chance.among(0.3, 0.9)) : 0;
         return scenario;
     }
 

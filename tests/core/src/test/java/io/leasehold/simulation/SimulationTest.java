@@ -54,6 +54,7 @@ class SimulationTest {
                 .containsKeys(
                         "stale tokens refused by the gate",
                         "requests without an answer",
+                        "leases that reached their limit",
                         "records deleted",
                         "writes of sessions",
                         "joins beside the record");

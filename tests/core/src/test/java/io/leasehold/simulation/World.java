@@ -191,6 +191,11 @@ final class World {
         return code.size() > 1;
     }
 
+    /** They lack later options. */
+    boolean hasReleasedClients() {
+        return code.stream().anyMatch(Builds::isReleased);
+    }
+
     /** The term of the applications' database. */
     long term() {
         return term;
