@@ -18,9 +18,9 @@ groups:
       # A counter appears with its first event, and increase() does not see that one. So the second half looks for new counters.
       - alert: LeaseLost
         expr: >-
-          increase(leasehold_lease_duration_seconds_count{end!~"released|revoked"}[10m]) > 0
+          increase(leasehold_lease_duration_seconds_count{end!~"released|revoked|too_long"}[10m]) > 0
           or
-          leasehold_lease_duration_seconds_count{end!~"released|revoked"}
+          leasehold_lease_duration_seconds_count{end!~"released|revoked|too_long"}
           unless last_over_time(leasehold_lease_duration_seconds_count[1d] offset 10m)
         labels:
           severity: warning
@@ -28,6 +28,19 @@ groups:
           summary: >-
             {{ $labels.instance }} lost its lease of '{{ $labels.lease_key }}' ({{ $labels.end }}). Look for "lost the lease" in its log: the line says
             what to check.
+
+      - alert: LeaseHeldTooLong
+        expr: >-
+          increase(leasehold_lease_duration_seconds_count{end="too_long"}[10m]) > 0
+          or
+          leasehold_lease_duration_seconds_count{end="too_long"}
+          unless last_over_time(leasehold_lease_duration_seconds_count[1d] offset 10m)
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            A job of {{ $labels.instance }} has reached the limit of its lease of '{{ $labels.lease_key }}' (atMostFor), and others can get the key.
+            Take a thread dump to see what it waits for.
 
       - alert: LateWriteRefused
         expr: >-

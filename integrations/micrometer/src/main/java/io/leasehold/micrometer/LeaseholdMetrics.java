@@ -1,6 +1,7 @@
 package io.leasehold.micrometer;
 
 import io.leasehold.Fence;
+import io.leasehold.HeldTooLongException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
@@ -17,9 +18,11 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -34,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@code leasehold.acquire}: how long a caller waited for its lease, and how long each refusal took</td><td>timer</td>
  *     <td>{@code lease.key}, {@code outcome}</td></tr>
  * <tr><td>{@code leasehold.lease.active}: leases held now, and for how long</td><td>long task timer</td><td>{@code lease.key}</td></tr>
- * <tr><td>{@code leasehold.lease.duration}: how long leases lasted</td><td>timer</td><td>{@code lease.key}, {@code end}</td></tr>
+ * <tr><td>{@code leasehold.lease.duration}: how long leases lasted. The end {@code too_long} means {@code atMostFor}</td><td>timer</td><td>{@code lease.key}, {@code end}</td></tr>
  * <tr><td>{@code leasehold.heartbeat}</td><td>timer</td><td>{@code outcome}: confirmed, missed</td></tr>
  * <tr><td>{@code leasehold.lease.headroom}: how many seconds of the lease were left when a heartbeat was confirmed. It falls before a
  *     lease is lost. Percentile 0 is the least of the last minutes</td><td>summary</td><td>{@code lease.key}</td></tr>
@@ -54,12 +57,13 @@ public final class LeaseholdMetrics implements MeterBinder {
     private final List<LeaderElection> elections = new CopyOnWriteArrayList<>();
 
     /**
-     * Meters with the keys as they are. If there are many keys, group them.
+     * Meters with the first 50 keys as they are. Further keys share the meters of their folder, such as {@code order/*}, or of their text before the first
+     * digit. After 50 such groups, all others share {@code *}.
      *
      * @param client not closed by this object
      */
     public LeaseholdMetrics(LeaseClient client) {
-        this(client, key -> key);
+        this(client, new BoundedKeys());
     }
 
     /**
@@ -96,7 +100,11 @@ public final class LeaseholdMetrics implements MeterBinder {
     private void gauge(LeaderElection election, MeterRegistry registry) {
         Gauge.builder("leasehold.leader", election, candidate -> candidate.isLeader() ? 1 : 0)
                 .description("1 if this process leads")
-                .tag(KEY, group.apply(election.key()))
+                .tag(
+                        KEY,
+                        group instanceof BoundedKeys
+                                ? election.key()
+                                : group.apply(election.key())) // gauges do not add up
                 .register(registry);
     }
 
@@ -137,6 +145,7 @@ public final class LeaseholdMetrics implements MeterBinder {
     private final class Meters implements LeaseListener {
         private final MeterRegistry registry;
         private final Map<LeaseId, Long> attempts = new HashMap<>();
+        private final Set<LeaseId> heldTooLong = new HashSet<>();
         private final Map<LeaseId, Active> active = new HashMap<>();
 
         private record Active(LongTaskTimer.Sample sample, long validUntil) {}
@@ -162,12 +171,15 @@ public final class LeaseholdMetrics implements MeterBinder {
             } else if (event instanceof LeaseEvent.Extended extended) {
                 heartbeat("confirmed", extended.took());
                 extended(extended);
+            } else if (event instanceof LeaseEvent.BeatMissed missed
+                    && missed.cause().orElse(null) instanceof HeldTooLongException) {
+                heldTooLong.add(missed.fence().leaseId());
             } else if (event instanceof LeaseEvent.BeatMissed missed) {
                 heartbeat("missed", missed.took());
             } else if (event instanceof LeaseEvent.ReleaseAnswered answered) {
                 attempts.remove(answered.leaseId()); // of a caller that was interrupted
             } else if (event instanceof LeaseEvent.Lost lost) {
-                end(lost.fence(), lost.reason(), lost.held());
+                end(lost.fence(), heldTooLong.remove(lost.fence().leaseId()) ? "too_long" : lost.reason(), lost.held());
             } else if (event instanceof LeaseEvent.Released released) {
                 end(released.fence(), "released", released.held());
             }

@@ -94,6 +94,11 @@ class MonitoringTest {
         awaitFiring("LeaseLost", "LateWriteRefused");
         election.close();
         awaitFiring("LeaseLost", "LateWriteRefused", "NobodyLeads");
+
+        Lease hangs = leases.client().acquire(LeaseSpec.of("hangs").atMostFor(Duration.ofSeconds(1)));
+        leases.advance(Duration.ofSeconds(2));
+        assertThat(hangs.isHeld()).isFalse();
+        awaitFiring("LeaseLost", "LateWriteRefused", "NobodyLeads", "LeaseHeldTooLong");
     }
 
     @Test

@@ -1,9 +1,14 @@
 package io.leasehold.shedlock;
 
+import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseSpec;
+import io.leasehold.spi.ThreadLeases;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.function.Function;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
@@ -14,12 +19,19 @@ import net.javacrumbs.shedlock.support.LockException;
 /**
  * ShedLock's locks as leases. Replace the {@code LockProvider} bean by {@code new LeaseholdLockProvider(client)}, and nothing else.
  *
- * <p>{@code lockAtLeastFor} works as before. {@code lockAtMostFor} is not needed: heartbeats keep the lock for as long as the job runs, and if its
- * process dies, the lock is free 15 seconds later.
+ * <p>{@code lockAtLeastFor} works as before. {@code lockAtMostFor} counts only {@linkplain #withLockAtMostFor on request}: heartbeats keep the lock for
+ * as long as the job runs, and if its process dies, the lock is free 15 seconds later.
+ *
+ * <p>With {@code leasehold-spring}, a lock lasts until the caller's transaction has ended, and a method may also have {@code @Leased} with the same key.
  */
 public final class LeaseholdLockProvider implements ExtensibleLockProvider {
 
+    private static final Optional<ThreadLeases> FRAMEWORK = ServiceLoader.load(
+                    ThreadLeases.class, ThreadLeases.class.getClassLoader())
+            .findFirst();
+
     private final LeaseClient client;
+    private final boolean hasLimit;
     private final Function<Lease, Runnable> scope;
 
     /**
@@ -39,8 +51,22 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
      * @param scope called by the thread that locks; its result is called by the thread that unlocks, which is the same one in ShedLock
      */
     public LeaseholdLockProvider(LeaseClient client, Function<Lease, Runnable> scope) {
+        this(client, scope, false);
+    }
+
+    private LeaseholdLockProvider(LeaseClient client, Function<Lease, Runnable> scope, boolean hasLimit) {
         this.client = client;
         this.scope = scope;
+        this.hasLimit = hasLimit;
+    }
+
+    /**
+     * Ends the lock of a job that hangs after its {@code lockAtMostFor}, see {@link LeaseSpec#atMostFor}. ShedLock does not stop the job.
+     *
+     * @return another provider; this one does not change
+     */
+    public LeaseholdLockProvider withLockAtMostFor() {
+        return new LeaseholdLockProvider(client, scope, true);
     }
 
     /**
@@ -51,37 +77,74 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
+        Optional<Lease> own = FRAMEWORK
+                .flatMap(framework -> framework.held(configuration.getName()))
+                .filter(this::isOfClient);
+        if (own.isPresent()) {
+            if (!configuration.getLockAtLeastFor().isZero()) {
+                own.get().holdAtLeastFor(configuration.getLockAtLeastFor());
+            }
+            if (hasLimit) {
+                own.get().holdAtMostFor(limitOf(configuration));
+            }
+            return Optional.of(new LeaseLock(configuration, own.get(), scope.apply(own.get())));
+        }
         LeaseSpec spec = LeaseSpec.of(configuration.getName())
                 .minimumHold(configuration.getLockAtLeastFor())
                 .waitOutDeadHolder();
         try {
-            return client.tryAcquire(spec).map(lease -> new LeaseLock(configuration, lease, scope.apply(lease)));
+            return client.tryAcquire(hasLimit ? spec.atMostFor(limitOf(configuration)) : spec)
+                    .map(lease -> lockOf(configuration, lease));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LockException("interrupted while locking '" + configuration.getName() + "'", e);
         }
     }
 
-    private static final class LeaseLock extends AbstractSimpleLock {
-        private final Lease lease;
-        private final Runnable leave;
+    private boolean isOfClient(Lease lease) {
+        return client.held().stream().anyMatch(held -> held.fence().equals(lease.fence()));
+    }
 
-        private LeaseLock(LockConfiguration configuration, Lease lease, Runnable leave) {
+    /** ShedLock allows zero. */
+    private static Duration limitOf(LockConfiguration configuration) {
+        return Durations.max(Duration.ofNanos(1), configuration.getLockAtMostFor());
+    }
+
+    private LeaseLock lockOf(LockConfiguration configuration, Lease lease) {
+        Runnable leave = scope.apply(lease);
+        return new LeaseLock(configuration, lease, () -> {
+            leave.run();
+            FRAMEWORK.ifPresentOrElse(framework -> framework.closeAfterTransactions(lease), lease::close);
+        });
+    }
+
+    private final class LeaseLock extends AbstractSimpleLock {
+        private final Lease lease;
+        private final Runnable unlock;
+
+        private LeaseLock(LockConfiguration configuration, Lease lease, Runnable unlock) {
             super(configuration);
             this.lease = lease;
-            this.leave = leave;
+            this.unlock = unlock;
         }
 
         @Override
         protected void doUnlock() {
-            leave.run();
-            lease.close();
+            unlock.run();
         }
 
-        /** Heartbeats extend the lease by themselves. */
+        /** Heartbeats extend the lease by themselves, so only its two times change. */
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration next) {
-            return lease.isHeld() ? Optional.of(new LeaseLock(next, lease, leave)) : Optional.empty();
+            try {
+                lease.holdAtLeastFor(next.getLockAtLeastFor());
+                if (hasLimit) {
+                    lease.holdAtMostFor(limitOf(next));
+                }
+                return Optional.of(new LeaseLock(next, lease, unlock));
+            } catch (LeaseLostException e) {
+                return Optional.empty();
+            }
         }
     }
 }

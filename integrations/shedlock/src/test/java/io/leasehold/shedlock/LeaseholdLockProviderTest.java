@@ -67,4 +67,25 @@ class LeaseholdLockProviderTest {
         leases.takeOver("report");
         assertThat(extended.get().extend(Duration.ofMinutes(10), Duration.ZERO)).isEmpty();
     }
+
+    @Test
+    void anExtensionKeepsItsLockAtLeastFor() {
+        SimpleLock lock = one.lock(lock(Duration.ZERO)).orElseThrow();
+        lock.extend(Duration.ofMinutes(1), Duration.ofMinutes(1)).orElseThrow().unlock();
+        assertThat(two.lock(lock(Duration.ZERO))).isEmpty();
+        leases.advance(Duration.ofSeconds(61));
+        assertThat(two.lock(lock(Duration.ZERO))).isPresent();
+    }
+
+    @Test
+    void onRequestALockEndsAfterLockAtMostForUnlessItIsExtended() {
+        SimpleLock lock = one.withLockAtMostFor().lock(lock(Duration.ZERO)).orElseThrow();
+        leases.advance(Duration.ofMinutes(9));
+        SimpleLock extended = lock.extend(Duration.ofMinutes(10), Duration.ZERO).orElseThrow();
+        leases.advance(Duration.ofMinutes(9));
+        assertThat(two.lock(lock(Duration.ZERO))).isEmpty();
+        leases.advance(Duration.ofSeconds(64));
+        assertThat(two.lock(lock(Duration.ZERO))).isPresent();
+        assertThat(extended.extend(Duration.ofMinutes(10), Duration.ZERO)).isEmpty();
+    }
 }
