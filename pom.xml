@@ -115,6 +115,8 @@
     <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
     <opentelemetry.version>1.49.0</opentelemetry.version>
     <!-- For recipes of the guide: the versions of the oldest Spring Boot. -->
+    <flyway.version>11.7.2</flyway.version>
+    <hibernate.version>6.6.53.Final</hibernate.version>
     <liquibase.version>4.31.1</liquibase.version>
     <quartz.version>2.5.2</quartz.version>
     <kubernetes-client.version>7.5.2</kubernetes-client.version>

@@ -39,7 +39,7 @@
       <artifactId>spring-jdbc</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- For LeaseLockRegistry. -->
+    <!-- For LeaseLockRegistry. It brings Reactor, for methods that return a Mono or a Flux. -->
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>

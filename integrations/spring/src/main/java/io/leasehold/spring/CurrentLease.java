@@ -3,22 +3,25 @@ package io.leasehold.spring;
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** The lease that the calling thread works under. A {@link Leased} method enters it; other threads do not inherit it. */
+/**
+ * The lease that the calling thread works under. A {@link Leased} method enters it, and it follows work into executors that are Spring beans. For other
+ * threads there is {@link #propagate(Runnable)}.
+ */
 public final class CurrentLease {
-
-    private static final ThreadLocal<@Nullable Lease> CURRENT = new ThreadLocal<>();
 
     private CurrentLease() {}
 
     /**
-     * Finds the lease.
+     * Finds the innermost lease.
      *
      * @return empty outside of {@link Leased} methods; the lease may be over
      */
     public static Optional<Lease> find() {
-        return Optional.ofNullable(CURRENT.get());
+        return LeaseScope.current();
     }
 
     /**
@@ -39,29 +42,57 @@ public final class CurrentLease {
      * @return to be called at the end, on the same thread
      */
     public static Runnable enter(Lease lease) {
-        Lease before = CURRENT.get();
-        CURRENT.set(lease);
+        return LeaseScope.enter(lease, Optional.empty());
+    }
+
+    /**
+     * Lets a task write under the leases that the calling thread has now, on whatever thread it runs. The leases do not wait for the task: if it is
+     * late, its fenced writes are refused.
+     *
+     * @param task for another thread
+     * @return to be run in its place
+     */
+    public static Runnable propagate(Runnable task) {
+        LeaseScope.Snapshot leases = LeaseScope.Snapshot.take();
+        if (leases.leases().isEmpty()) {
+            return task;
+        }
         return () -> {
-            if (before == null) {
-                CURRENT.remove();
-            } else {
-                CURRENT.set(before);
+            Runnable leave = leases.enter();
+            try {
+                task.run();
+            } finally {
+                leave.run();
             }
         };
     }
 
-    /** Work under a lease. */
-    @FunctionalInterface
-    interface Work<T extends @Nullable Object> {
-        T run() throws Throwable;
+    /**
+     * As {@link #propagate(Runnable)}, for a task with a result.
+     *
+     * @param task for another thread
+     * @param <T> its result
+     * @return to be called in its place
+     */
+    public static <T extends @Nullable Object> Callable<T> propagate(Callable<T> task) {
+        LeaseScope.Snapshot leases = LeaseScope.Snapshot.take();
+        return () -> {
+            Runnable leave = leases.enter();
+            try {
+                return task.call();
+            } finally {
+                leave.run();
+            }
+        };
     }
 
-    static <T extends @Nullable Object> T with(Lease lease, Work<T> work) throws Throwable {
-        Runnable leave = enter(lease);
-        try {
-            return work.run();
-        } finally {
-            leave.run();
-        }
+    /**
+     * Passes the leases of whoever submits a task on to that task.
+     *
+     * @param executor one that is no Spring bean
+     * @return to be used in its place
+     */
+    public static Executor propagating(Executor executor) {
+        return task -> executor.execute(propagate(task));
     }
 }

@@ -1,14 +1,16 @@
 package io.leasehold.spring;
 
+import io.leasehold.Durations;
 import io.leasehold.Fence;
-import io.leasehold.Lease;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.JdbcFencingGate;
 import java.sql.Connection;
-import java.util.HashMap;
-import java.util.Map;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,7 @@ import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -28,14 +31,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Rolls back transactions of a holder that is late. Each transaction that begins under a {@link Leased} method first passes the gate of its
- * own database ({@link JdbcFencingGate}). If a newer holder has passed it before, the transaction cannot commit: the commit throws
- * {@link StaleTokenException}. The application's code does not change.
+ * Refuses the writes of a holder that is late. Each JDBC or JPA write under a {@link Leased} method passes the gate of its own database
+ * ({@link JdbcFencingGate}), for each lease of its thread. If a newer holder has been there, the write or its commit throws {@link StaleTokenException}.
+ * The application's code does not change. Reads are not refused, and {@link Unfenced} leaves writes out.
  *
- * <p>Works with JDBC and JPA. Each database needs the gate's table ({@link JdbcFencingGate#createTable}).
- * Transactions that only read pass without a check, and {@link Unfenced} leaves others out.
+ * <p>The gate is locked only during a commit. So workers of one lease write in parallel, and a holder that is paused does not keep its successor out.
+ * Each database gets the gate's table at its first use, if the user may create it ({@link JdbcFencingGate#DDL}).
  *
- * <p>Declare it as a bean, with a static method. It adds itself to all transaction managers:
+ * <p>Declare it as a bean, with a static method. It adds itself to all data sources and transaction managers. Of a data source that is no bean, it
+ * fences only the transactions that begin under the lease.
  *
  * <pre>{@code
  * @Bean
@@ -51,20 +55,13 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
 
     private static final Logger LOG = LoggerFactory.getLogger(FencedTransactions.class);
 
-    /** Of each transaction of a thread that has passed a gate and is not over: it holds a row there, and keeps newer holders out. */
-    private final transient ThreadLocal<Map<TransactionExecution, Passed>> passed =
-            ThreadLocal.withInitial(HashMap::new);
-
-    private final transient ThreadLocal<Boolean> unfenced = ThreadLocal.withInitial(() -> false);
-
     private final transient Consumer<String> onRefusal;
-
-    private record Passed(String database, Fence fence) {}
+    private volatile Duration timeout = Duration.ofSeconds(10);
 
     /**
      * Checks no transaction until Spring has made a transaction manager.
      *
-     * @param onRefusal is told the key of each transaction that came too late, on the thread that began it
+     * @param onRefusal is told the key of each transaction that came too late, on the thread that runs it
      */
     public FencedTransactions(Consumer<String> onRefusal) {
         this.onRefusal = onRefusal;
@@ -74,16 +71,29 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
         this.advisor = new DefaultPointcutAdvisor(
                 new ComposablePointcut(new AnnotationMatchingPointcut(Unfenced.class, true))
                         .union(new AnnotationMatchingPointcut(null, Unfenced.class, true)),
-                (MethodInterceptor) this::withoutGate);
+                (MethodInterceptor) FencedTransactions::withoutGate);
     }
 
-    private @Nullable Object withoutGate(MethodInvocation call) throws Throwable {
-        boolean before = unfenced.get();
-        unfenced.set(true);
+    /**
+     * Sets how long a holder waits at a gate for a transaction of another one; 10 seconds if not set. Then its statement fails with
+     * {@link io.leasehold.LeaseUnavailableException}.
+     *
+     * @param timeout at least two seconds
+     */
+    public void setTimeout(Duration timeout) {
+        if (timeout.compareTo(Duration.ofSeconds(2)) < 0) {
+            throw new IllegalArgumentException(
+                    "the gate's timeout is " + Durations.text(timeout) + "; the minimum is 2 s");
+        }
+        this.timeout = timeout;
+    }
+
+    private static @Nullable Object withoutGate(MethodInvocation call) throws Throwable {
+        Runnable fenceAgain = LeaseScope.unfence();
         try {
             return call.proceed();
         } finally {
-            unfenced.set(before);
+            fenceAgain.run();
         }
     }
 
@@ -97,26 +107,39 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
         return bean;
     }
 
+    /** A transaction-aware proxy gives connections on which somebody else commits, so the data source behind it has to do the work. */
+    @Override
+    public @Nullable Object postProcessAfterInitialization(Object bean, String beanName) {
+        Object advised = super.postProcessAfterInitialization(bean, beanName);
+        if (!(advised instanceof DataSource source) || advised instanceof TransactionAwareDataSourceProxy) {
+            return advised;
+        }
+        return BeanProxies.intercept(source, "getConnection", call -> {
+            Object result = call.proceed();
+            return result instanceof Connection connection
+                    ? FencedConnection.of(
+                            connection, new ConnectionFence(connection, Optional.of(source), timeout, onRefusal))
+                    : result;
+        });
+    }
+
+    /** An exception here would leave the connection bound to the thread. So the commit throws it. */
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-        Optional<Fence> fence = CurrentLease.find().map(Lease::fence);
-        if (failure == null && fence.isPresent() && !transaction.isReadOnly() && !unfenced.get()) {
+        List<Fence> fences = LeaseScope.fences();
+        if (failure == null && !fences.isEmpty() && !transaction.isReadOnly() && transaction.isNewTransaction()) {
             connection(transaction)
                     .ifPresentOrElse(
-                            connection -> enter(connection, fence.get(), transaction),
+                            connection -> begin(connection, fences, transaction),
                             () -> LOG.debug("{} has no connection to a database", transaction));
         }
     }
 
     @Override
-    public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-        passed.get().remove(transaction);
-    }
+    public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {}
 
     @Override
-    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-        passed.get().remove(transaction);
-    }
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {}
 
     private static Optional<Connection> connection(TransactionExecution transaction) {
         return transaction instanceof DefaultTransactionStatus status
@@ -127,36 +150,36 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
                 : Optional.empty();
     }
 
-    private void enter(Connection connection, Fence fence, TransactionExecution transaction) {
-        try {
-            Passed gate = new Passed(connection.getMetaData().getURL(), fence);
-            if (passed.get().containsValue(gate)) {
-                return; // the transaction around this one: to pass again would be to wait for its end
+    private void begin(Connection connection, List<Fence> fences, TransactionExecution transaction) {
+        Optional<ConnectionFence> ofProxy = FencedConnection.fenceOf(connection);
+        ConnectionFence fence =
+                ofProxy.orElseGet(() -> new ConnectionFence(connection, Optional.empty(), timeout, onRefusal));
+        fence.begin(fences);
+        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    fence.requireNotRefused(); // from the connection, JPA would wrap it
+                    if (ofProxy.isEmpty()) {
+                        confirm(fence);
+                    }
+                }
+            });
+        } else if (ofProxy.isEmpty()) {
+            try {
+                confirm(fence); // there is no later chance
+            } catch (RuntimeException e) {
+                LOG.error("a transaction is rolled back", e);
+                transaction.setRollbackOnly();
             }
-            JdbcFencingGate.on(connection).enter(fence);
-            passed.get().put(transaction, gate);
-        } catch (StaleTokenException e) {
-            onRefusal.accept(fence.key());
-            refuse(transaction, e);
-        } catch (Exception e) {
-            refuse(transaction, e);
         }
     }
 
-    /** An exception here would leave the connection bound to the thread. So the commit throws it. */
-    private static void refuse(TransactionExecution transaction, Exception reason) {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-            LOG.error("a transaction is rolled back", reason);
-            transaction.setRollbackOnly();
-            return;
+    private static void confirm(ConnectionFence fence) {
+        try {
+            fence.confirm();
+        } catch (SQLException e) {
+            throw ConnectionFence.failed(e);
         }
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void beforeCommit(boolean readOnly) {
-                throw reason instanceof RuntimeException known
-                        ? known
-                        : new IllegalStateException("the gate of the database failed: " + reason, reason);
-            }
-        });
     }
 }

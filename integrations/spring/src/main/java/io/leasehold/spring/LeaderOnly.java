@@ -11,7 +11,7 @@ import java.lang.annotation.Target;
  * is elected, and stopped when it does not lead any more. Beans with the same key run on the same instance.
  *
  * <p>A bean that Spring would start by itself must say that it does not want that ({@code autoStartup = false}). Otherwise the application does
- * not start.
+ * not start. Nor does it if this is on a method other than a {@code @Bean} method; a scheduled method needs {@link Leased}.
  *
  * <p>{@link LeadershipEvent} tells all other beans.
  */
@@ -23,7 +23,7 @@ public @interface LeaderOnly {
     /**
      * What the instances elect a leader for.
      *
-     * @return a lease key
+     * @return a lease key, in which {@code ${...}} and {@code #{...}} are replaced
      */
     String value();
 }

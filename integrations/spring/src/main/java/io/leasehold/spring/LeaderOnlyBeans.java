@@ -3,25 +3,44 @@ package io.leasehold.spring;
 import io.leasehold.FencingToken;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.recipe.LeaderElection;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.ContextStartedEvent;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Makes {@link LeaderOnly} work. Declare it as a bean; the Spring Boot starter does. It takes part in one election for each key. */
-public final class LeaderOnlyBeans implements SmartLifecycle, SmartInitializingSingleton {
+public final class LeaderOnlyBeans
+        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ContextStartedEvent> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     private final LeaseClient client;
     private final LeaseSpecs specs;
@@ -60,6 +79,7 @@ public final class LeaderOnlyBeans implements SmartLifecycle, SmartInitializingS
      */
     @Override
     public void afterSingletonsInstantiated() {
+        Stream.of(beans.getBeanDefinitionNames()).forEach(this::requireNoAnnotatedMethod);
         beans.getBeansWithAnnotation(LeaderOnly.class).forEach((name, bean) -> {
             if (!(bean instanceof Lifecycle lifecycle)) {
                 throw new IllegalStateException(
@@ -70,8 +90,88 @@ public final class LeaderOnlyBeans implements SmartLifecycle, SmartInitializingS
                         + "' is @LeaderOnly, but Spring starts it on every instance; let isAutoStartup() return false");
             }
             LeaderOnly annotation = Objects.requireNonNull(beans.findAnnotationOnBean(name, LeaderOnly.class));
-            byKey.computeIfAbsent(annotation.value(), key -> new ArrayList<>()).add(lifecycle);
+            if (!(bean instanceof SmartLifecycle)) {
+                starterOf(name, new HashSet<>()).ifPresent(starter -> {
+                    throw new IllegalStateException("bean '" + name
+                            + "' is @LeaderOnly, but Spring starts it on every instance, because '" + starter
+                            + "' depends on it; make it a SmartLifecycle whose isAutoStartup() returns false");
+                });
+            }
+            byKey.computeIfAbsent(keyOf(name, annotation), key -> new ArrayList<>())
+                    .add(lifecycle);
         });
+    }
+
+    private Optional<ConfigurableListableBeanFactory> factory() {
+        Object factory = beans instanceof ConfigurableApplicationContext context ? context.getBeanFactory() : beans;
+        return factory instanceof ConfigurableListableBeanFactory configurable
+                ? Optional.of(configurable)
+                : Optional.empty();
+    }
+
+    private void requireNoAnnotatedMethod(String name) {
+        boolean isAbstract = factory()
+                .filter(factory -> factory.getBeanDefinition(name).isAbstract())
+                .isPresent();
+        Class<?> type = isAbstract ? null : beans.getType(name, false);
+        if (type == null || !AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
+            return;
+        }
+        ReflectionUtils.doWithMethods(ClassUtils.getUserClass(type), method -> {
+            if (AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class)
+                    && !AnnotatedElementUtils.hasAnnotation(method, Bean.class)) {
+                throw new IllegalStateException(
+                        method + " is @LeaderOnly, which works only on a class or a @Bean method; use @Leased");
+            }
+        });
+    }
+
+    /** A bean that Spring starts by itself, and for whose sake it starts this one. */
+    private Optional<String> starterOf(String name, Set<String> seen) {
+        return factory().stream()
+                .flatMap(factory -> Stream.of(factory.getDependentBeans(name)))
+                .filter(user -> seen.add(user)
+                        && beans.containsBean(user)
+                        && beans.isSingleton(user)
+                        && beans.isTypeMatch(user, Lifecycle.class))
+                .flatMap(user -> beans.getBean(user) instanceof SmartLifecycle smart
+                        ? Stream.of(user).filter(any -> smart.isAutoStartup())
+                        : starterOf(user, seen).stream())
+                .findFirst();
+    }
+
+    private String keyOf(String name, LeaderOnly annotation) {
+        try {
+            return LeaseSpec.of(factory()
+                            .map(factory -> new AnnotationValues(factory).text(annotation.value()))
+                            .orElse(annotation.value()))
+                    .key();
+        } catch (RuntimeException e) {
+            throw new IllegalStateException("@LeaderOnly of bean '" + name + "' is wrong: " + e.getMessage(), e);
+        }
+    }
+
+    /** An explicit {@code start()} of the context starts all beans, so this stops those that another instance leads. */
+    @Override
+    public synchronized void onApplicationEvent(ContextStartedEvent event) {
+        elections.stream()
+                .filter(election -> !election.isLeader())
+                .forEach(election -> stopAll(byKey.getOrDefault(election.key(), List.of())));
+    }
+
+    /** One that fails keeps no other running. */
+    private static void stopAll(List<Lifecycle> led) {
+        List<Lifecycle> reversed = new ArrayList<>(led);
+        Collections.reverse(reversed);
+        for (Lifecycle bean : reversed) {
+            try {
+                if (bean.isRunning()) {
+                    bean.stop();
+                }
+            } catch (RuntimeException | Error e) {
+                LOG.error("{} did not stop, although this instance does not lead", bean, e);
+            }
+        }
     }
 
     @Override
@@ -128,9 +228,7 @@ public final class LeaderOnlyBeans implements SmartLifecycle, SmartInitializingS
 
         @Override
         public void onDeposed(FencingToken token, LossReason reason) {
-            List<Lifecycle> reversed = new ArrayList<>(led);
-            Collections.reverse(reversed);
-            reversed.stream().filter(Lifecycle::isRunning).forEach(Lifecycle::stop);
+            stopAll(led);
             events.publishEvent(new LeadershipEvent(key, token, false));
         }
     }

@@ -5,20 +5,31 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.LeaseLock;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
- * Locks of all instances for Spring Integration: for aggregators, resequencers and the leaders of its own. Spring Integration may lock one key
- * for each message, so the keys share a fixed number of leases. Two keys may wait for each other, and a lock that a thread has can be locked by
- * it again.
+ * Locks of all instances for Spring Integration: for aggregators, resequencers and the leaders of its own. A lock that a thread has can be locked by it
+ * again.
  */
 public final class LeaseLockRegistry implements LockRegistry {
 
-    private final List<LeaseLock> locks;
+    private final Function<String, Lock> locks;
 
     /**
-     * Makes the locks. Nothing is sent until one is used.
+     * Gives each key a lease of its own. Only locks that are held or waited for take memory.
+     *
+     * @param client acquires the leases
+     * @param prefix of the leases' keys, which are followed by the text of the lock's key
+     */
+    public LeaseLockRegistry(LeaseClient client, String prefix) {
+        this.locks = new LocksByKey(client, prefix)::of;
+    }
+
+    /**
+     * Lets all keys share a fixed number of leases, which bounds the records in the store. Unrelated keys can then block each other, and nested locks
+     * can deadlock.
      *
      * @param client acquires the leases
      * @param prefix of the leases' keys, which are followed by a number
@@ -28,14 +39,15 @@ public final class LeaseLockRegistry implements LockRegistry {
         if (count < 1) {
             throw new IllegalArgumentException("count is " + count + "; the least is 1");
         }
-        this.locks = IntStream.range(0, count)
+        List<LeaseLock> shared = IntStream.range(0, count)
                 .mapToObj(i -> LeaseLock.of(client, LeaseSpec.of(prefix + i)))
                 .toList();
+        this.locks = key -> shared.get(Math.floorMod(key.hashCode(), count));
     }
 
     /** Decides by the key's text, which is the same in all instances. */
     @Override
     public Lock obtain(Object lockKey) {
-        return locks.get(Math.floorMod(lockKey.toString().hashCode(), locks.size()));
+        return locks.apply(lockKey.toString());
     }
 }

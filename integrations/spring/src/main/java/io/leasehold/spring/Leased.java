@@ -15,20 +15,23 @@ import java.lang.annotation.Target;
  * void report() { ... }
  * }</pre>
  *
- * <p><b>If another instance holds the key</b>, a method that returns nothing is skipped. Any other method throws
- * {@link io.leasehold.LeaseHeldByOtherException}.
+ * <p><b>Spring sees only calls from other beans.</b> A call on {@code this} runs without a lease.
  *
- * <p><b>Once per firing.</b> If the method has {@code @Scheduled(cron = ...)}, each firing runs on one instance, however short the job is.
+ * <p><b>If another instance holds the key</b>, a method that returns nothing is skipped, and a {@link LeaseSkippedEvent} is published. Any other method
+ * throws {@link io.leasehold.LeaseHeldByOtherException}. {@link #ifTaken()} changes that.
+ *
+ * <p><b>Once per firing.</b> If the method has {@code @Scheduled(cron = ...)}, each firing runs on one instance, however short the job is. The same
+ * holds for a cron schedule that is made in code, if the method may be skipped and does not wait.
  * The clocks of the instances may differ by a minute. With {@code fixedRate} and {@code fixedDelay}, each instance has a schedule of its own; then
  * set {@link #atLeastFor()}.
  *
- * <p><b>The lease</b> lasts until the method has returned. If it returns a {@link java.util.concurrent.CompletionStage}, the lease lasts
- * until that is complete. {@link CurrentLease} gives it to the code that runs under it. Parameters of type
- * {@link io.leasehold.Lease} and {@link io.leasehold.Fence} are filled in, whatever the caller passes. A call from a method that runs
+ * <p><b>The lease</b> lasts until the method has returned and the caller's transaction has ended. If it returns a
+ * {@link java.util.concurrent.CompletionStage}, the lease lasts until that is complete. A {@code Mono}, a {@code Flux} and a Kotlin {@code suspend}
+ * function hold it from each subscription until they end or are cancelled. {@link CurrentLease} gives it to the code that runs under it. Parameters of type
+ * {@link io.leasehold.Lease} and {@link io.leasehold.Fence} are filled in, whatever the caller passes. A call on a thread that works
  * under a lease of the same key needs no other one.
  *
- * <p>Spring can only see calls from other beans. An application does not start if a method is private, static or final, asynchronous or
- * reactive.
+ * <p>An application does not start if a method is private, static, final or {@code @Async}, or if a value is wrong.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -37,7 +40,7 @@ public @interface Leased {
 
     /**
      * The key. {@code ${...}} is replaced by a property, and {@code #{...}} by the value of an expression that can use the method's
-     * parameters: {@code "order/#{#order.id}"}.
+     * parameters: {@code "order/#{#order.id}"}. A call fails if an expression gives null.
      *
      * @return 1 to 512 bytes when everything is replaced
      */
@@ -58,6 +61,20 @@ public @interface Leased {
     String atLeastFor() default "";
 
     /**
+     * After how long the lease of a method that hangs is lost, see {@link io.leasehold.LeaseSpec#atMostFor}.
+     *
+     * @return no limit if empty, unless the application's settings say otherwise
+     */
+    String atMostFor() default "";
+
+    /**
+     * What a call does if somebody else has the key, also after {@link #waitFor()}.
+     *
+     * @return by default, it depends on what the method returns
+     */
+    IfTaken ifTaken() default IfTaken.DEFAULT;
+
+    /**
      * How long the key stays taken if this instance dies.
      *
      * @return 15 seconds if empty, unless the application's settings say otherwise
@@ -65,9 +82,19 @@ public @interface Leased {
     String ttl() default "";
 
     /**
-     * Whether to interrupt the method's thread when the lease is lost.
+     * Whether to interrupt the method's thread when the lease is lost. A reactive method is cancelled instead.
      *
      * @return false if the method must not be interrupted; it should then ask {@link CurrentLease} whether to go on
      */
     boolean interrupt() default true;
+
+    /** What a call does if somebody else has the key. A firing that another instance runs is always skipped. */
+    enum IfTaken {
+        /** Skips a cron job and a method that returns nothing, and throws for any other. */
+        DEFAULT,
+        /** Skips the method. The call returns null, zero, false, or what is empty: an {@code Optional}, a future, a {@code Mono} or a {@code Flux}. */
+        SKIP,
+        /** Throws {@link io.leasehold.LeaseHeldByOtherException}. */
+        THROW
+    }
 }

@@ -3,76 +3,90 @@ package io.leasehold.spring;
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSpec;
+import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
-import org.springframework.context.expression.BeanFactoryResolver;
-import org.springframework.context.expression.MethodBasedEvaluationContext;
-import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.expression.Expression;
-import org.springframework.expression.ParserContext;
-import org.springframework.expression.common.LiteralExpression;
-import org.springframework.expression.spel.standard.SpelExpressionParser;
-import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.util.ClassUtils;
 
 /** What a {@link Leased} method asks for. Read once, when the application starts, so that mistakes are found then. */
 final class LeasedMethod {
 
-    private static final Object NO_ROOT = new Object();
+    private static final String MONO = "reactor.core.publisher.Mono";
+    private static final String FLUX = "reactor.core.publisher.Flux";
+    private static final String KOTLIN_FLOW = "kotlinx.coroutines.flow.Flow";
+
+    /** How the method does its work. To an interceptor, a {@code suspend} function returns a Mono or a Flux. */
+    enum Kind {
+        BLOCKING,
+        MONO,
+        FLUX
+    }
 
     private final Method method;
-    private final ConfigurableBeanFactory beans;
-    private final Expression key;
+    private final Kind kind;
+    private final KeyExpression key;
     private final Optional<Duration> waitFor;
     private final Optional<Duration> atLeastFor;
+    private final Optional<Duration> atMostFor;
     private final Optional<Duration> ttl;
+    private final Leased.IfTaken ifTaken;
     private final boolean interrupt;
-    private final Firings firings;
+    private final boolean hasCron;
+    private final boolean hasPeriod;
 
     /**
      * Reads the annotation.
      *
      * @throws IllegalStateException if Spring cannot run the method under a lease, or a value is wrong
      */
-    LeasedMethod(Method method, ConfigurableBeanFactory beans, Clock clock) {
+    LeasedMethod(Method method, ConfigurableBeanFactory beans) {
         this.method = method;
-        this.beans = beans;
         requireInterceptable();
+        this.kind = kindOf(method);
         Leased leased = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, Leased.class));
-        UnaryOperator<String> properties = text -> Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "");
+        AnnotationValues values = new AnnotationValues(beans);
         try {
-            this.key = new SpelExpressionParser()
-                    .parseExpression(properties.apply(leased.value()), ParserContext.TEMPLATE_EXPRESSION);
-            if (key instanceof LiteralExpression literal) {
-                String unused = LeaseSpec.requireKey(literal.getValue());
-            }
-            this.waitFor = duration(properties.apply(leased.waitFor()));
-            this.atLeastFor = duration(properties.apply(leased.atLeastFor()));
-            this.ttl = duration(properties.apply(leased.ttl()));
+            this.key = new KeyExpression(values.withProperties(leased.value()), method, beans);
+            this.waitFor = values.duration("waitFor", leased.waitFor());
+            this.atLeastFor = values.duration("atLeastFor", leased.atLeastFor());
+            this.atMostFor = values.duration("atMostFor", leased.atMostFor());
+            this.ttl = values.duration("ttl", leased.ttl());
+            LeaseSpec unused = spec(LeaseSpec.of("any"));
         } catch (RuntimeException e) {
             throw new IllegalStateException("@Leased of " + method + " is wrong: " + e.getMessage(), e);
         }
+        this.ifTaken = leased.ifTaken();
         this.interrupt = leased.interrupt();
-        this.firings = Firings.of(
-                AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class).stream(),
-                properties,
-                clock);
+        Set<Scheduled> schedules =
+                AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
+        this.hasCron = schedules.stream().anyMatch(schedule -> isCron(schedule, beans));
+        this.hasPeriod = schedules.stream().anyMatch(schedule -> schedule.cron().isEmpty());
+        refuseIf(ttl.filter(Duration::isZero).isPresent(), "its ttl is zero");
         refuseIf(
-                waitFor.isPresent() && !firings.isEmpty(),
+                waitFor.isPresent() && hasCron,
                 "instances that wait would run one firing after the other. Remove waitFor or the cron expression");
+    }
+
+    private static boolean isCron(Scheduled schedule, ConfigurableBeanFactory beans) {
+        String cron = Objects.requireNonNullElse(beans.resolveEmbeddedValue(schedule.cron()), "");
+        return !cron.isEmpty() && !cron.equals(Scheduled.CRON_DISABLED);
     }
 
     private void requireInterceptable() {
@@ -85,13 +99,37 @@ final class LeasedMethod {
                 AnnotatedElementUtils.hasAnnotation(method, Async.class)
                         || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class),
                 "it is @Async, so it would run when the lease is over. Let the asynchronous method call a @Leased one");
-        refuseIf(isReactive(method.getReturnType()), "what it returns does its work later, when the lease is over");
+        refuseIf(
+                AnnotatedElementUtils.isAnnotated(method, "jakarta.annotation.PostConstruct")
+                        || AnnotatedElementUtils.isAnnotated(method, "jakarta.annotation.PreDestroy"),
+                "Spring calls it on the bean itself, not on its proxy. Use an event listener or a runner");
     }
 
-    private static boolean isReactive(Class<?> type) {
+    private Kind kindOf(Method leased) {
+        if (KotlinDetector.isSuspendingFunction(leased)) {
+            refuseIf(
+                    !KotlinDetector.isKotlinReflectPresent()
+                            || !ClassUtils.isPresent(
+                                    "kotlinx.coroutines.reactor.MonoKt",
+                                    getClass().getClassLoader()),
+                    "a suspend function needs kotlin-reflect and kotlinx-coroutines-reactor");
+            return result().getName().equals(KOTLIN_FLOW) ? Kind.FLUX : Kind.MONO;
+        }
+        Class<?> type = leased.getReturnType();
+        if (type.getName().equals(MONO) || type.getName().equals(FLUX)) {
+            return type.getName().equals(MONO) ? Kind.MONO : Kind.FLUX;
+        }
         boolean isKnown = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
-        return Flow.Publisher.class.isAssignableFrom(type)
-                || (isKnown && !CompletionStage.class.isAssignableFrom(type));
+        refuseIf(
+                Flow.Publisher.class.isAssignableFrom(type)
+                        || (isKnown && !CompletionStage.class.isAssignableFrom(type)),
+                "what it returns does its work later, when the lease is over. Return a Mono, a Flux or a CompletionStage");
+        return Kind.BLOCKING;
+    }
+
+    /** Of a {@code suspend} function, what Kotlin declares. */
+    private Class<?> result() {
+        return new MethodParameter(method, -1).getParameterType();
     }
 
     private void refuseIf(boolean mistake, String why) {
@@ -100,21 +138,23 @@ final class LeasedMethod {
         }
     }
 
-    private static Optional<Duration> duration(String text) {
-        return text.isEmpty() ? Optional.empty() : Optional.of(DurationFormatterUtils.detectAndParse(text));
+    Method method() {
+        return method;
     }
 
-    String key(@Nullable Object[] arguments) {
-        MethodBasedEvaluationContext context =
-                new MethodBasedEvaluationContext(NO_ROOT, method, arguments, new DefaultParameterNameDiscoverer());
-        context.setBeanResolver(new BeanFactoryResolver(beans));
-        return Objects.requireNonNullElse(key.getValue(context, String.class), "");
+    Kind kind() {
+        return kind;
+    }
+
+    KeyExpression key() {
+        return key;
     }
 
     /** The spec with what the annotation names. */
     LeaseSpec spec(LeaseSpec defaults) {
         LeaseSpec spec = ttl.map(defaults::ttl).orElse(defaults);
-        return atLeastFor.map(spec::minimumHold).orElse(spec);
+        spec = atMostFor.map(spec::atMostFor).orElse(spec);
+        return atLeastFor.map(spec::minimumHold).orElse(spec).waitOutDeadHolder();
     }
 
     Duration waitFor() {
@@ -125,12 +165,51 @@ final class LeasedMethod {
         return interrupt;
     }
 
-    Firings firings() {
-        return firings;
+    boolean hasCron() {
+        return hasCron;
     }
 
-    boolean returnsNothing() {
-        return method.getReturnType() == void.class;
+    boolean hasPeriod() {
+        return hasPeriod;
+    }
+
+    /** The firing that a call on this thread is the run of. Code of the application that relies on each call, by waiting or by a result, gets each. */
+    Optional<Firing> firing() {
+        return Firing.current()
+                .filter(firing ->
+                        waitFor.isEmpty() && (firing.calls(method) || (skipsIfTaken(false) && Firing.isOfOwnTask())));
+    }
+
+    boolean skipsIfTaken(boolean isFiring) {
+        return switch (ifTaken) {
+            case SKIP -> true;
+            case THROW -> false;
+            case DEFAULT -> isFiring || returnsNothing();
+        };
+    }
+
+    private boolean returnsNothing() {
+        if (KotlinDetector.isSuspendingFunction(method)) {
+            return result() == void.class || result().getName().equals("kotlin.Unit");
+        }
+        return kind == Kind.BLOCKING
+                ? result() == void.class
+                : ResolvableType.forMethodReturnType(method).resolveGeneric(0) == Void.class;
+    }
+
+    /** What a blocking call returns that was skipped. */
+    @Nullable
+    Object nothing() {
+        Class<?> type = method.getReturnType();
+        if (type.isPrimitive()) {
+            return type == void.class ? null : Array.get(Array.newInstance(type, 1), 0);
+        }
+        if (type == Optional.class) {
+            return Optional.empty();
+        }
+        return type != Object.class && type.isAssignableFrom(CompletableFuture.class)
+                ? CompletableFuture.completedFuture(null)
+                : null;
     }
 
     /** Fills in the parameters that take the lease. */

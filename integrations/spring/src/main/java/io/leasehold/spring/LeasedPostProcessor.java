@@ -18,11 +18,14 @@ import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ApplicationEventPublisherAware;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.TaskScheduler;
 
 /**
  * Makes {@link Leased} work. Declare it as a bean, with a static method:
@@ -34,17 +37,22 @@ import org.springframework.core.annotation.AnnotationUtils;
  * }
  * }</pre>
  *
- * <p>The lease is acquired before a transaction begins, and released after it has ended.
+ * <p>The lease is acquired before the method's transaction begins, and released after that and the caller's have ended. For that, for the firings of cron
+ * jobs and for work on other threads, this also adds itself to transaction managers, schedulers and executors.
  *
  * <p>When the application stops, it first waits for the methods that run under a lease, for as long as Spring lets each phase of the shutdown take.
  */
-public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor implements SmartLifecycle {
+public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
+        implements SmartLifecycle, ApplicationEventPublisherAware {
 
     private static final long serialVersionUID = 1L;
 
+    private static final String CONFIGURER = "leaseholdSchedulingConfigurer";
+
     private final transient Map<Method, LeasedMethod> methods = new ConcurrentHashMap<>();
     private transient Optional<ConfigurableBeanFactory> beans = Optional.empty();
-    private transient Clock clock = Clock.systemUTC();
+    private transient ApplicationEventPublisher events = event -> {};
+    private final transient Admission admission;
     private final transient LeasedInterceptor interceptor;
 
     /**
@@ -57,25 +65,49 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         setOrder(Ordered.LOWEST_PRECEDENCE - 1); // schedulers look for the bean that is intercepted
         setBeforeExistingAdvisors(true);
         setProxyTargetClass(true);
-        this.interceptor = new LeasedInterceptor(
-                client::getObject, () -> specs.getIfAvailable(() -> LeaseSpec::of), this::methodOf);
+        this.admission =
+                new Admission(client::getObject, () -> specs.getIfAvailable(() -> LeaseSpec::of), this::publish);
+        this.interceptor = new LeasedInterceptor(admission, this::methodOf);
         this.advisor =
                 new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, Leased.class, true), interceptor);
     }
 
     /**
-     * Sets the clock that names the firings of cron jobs.
+     * Sets the clock that tells how late the run of a firing is.
      *
      * @param clock that of the scheduler, if it has another one than the system's
      */
     public void setClock(Clock clock) {
-        this.clock = clock;
+        admission.setClock(clock);
     }
 
     @Override
     public void setBeanFactory(BeanFactory beanFactory) {
         super.setBeanFactory(beanFactory);
-        beans = Optional.of((ConfigurableBeanFactory) beanFactory);
+        ConfigurableBeanFactory factory = (ConfigurableBeanFactory) beanFactory;
+        beans = Optional.of(factory);
+        if (!factory.containsSingleton(
+                CONFIGURER)) { // without a definition it comes after the application's, which may set another scheduler
+            factory.registerSingleton(CONFIGURER, new TriggeredTask.Configurer());
+        }
+    }
+
+    @Override
+    public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
+        events = publisher;
+    }
+
+    private void publish(LeaseSkippedEvent event) {
+        events.publishEvent(event);
+    }
+
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String beanName) {
+        ExecutorLeases.decorate(bean);
+        if (LeaseScope.HAS_TRANSACTIONS) {
+            OpenTransactions.watch(bean);
+        }
+        return bean;
     }
 
     private LeasedMethod methodOf(MethodInvocation call) {
@@ -84,7 +116,12 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     }
 
     private LeasedMethod read(Method method) {
-        return methods.computeIfAbsent(method, found -> new LeasedMethod(found, beans.orElseThrow(), clock));
+        LeasedMethod known = methods.get(method);
+        if (known == null) { // not computeIfAbsent: an expression may make another bean
+            known = new LeasedMethod(method, beans.orElseThrow());
+            methods.put(method, known);
+        }
+        return known;
     }
 
     /**
@@ -98,28 +135,30 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         if (AnnotationUtils.isCandidateClass(type, Leased.class)) {
             MethodIntrospector.selectMethods(
                             type, (Method method) -> AnnotatedElementUtils.hasAnnotation(method, Leased.class))
-                    .forEach(this::read);
+                    .forEach(method -> admission.register(beanName, read(method)));
         }
-        return super.postProcessAfterInitialization(bean, beanName);
+        Object advised = super.postProcessAfterInitialization(bean, beanName);
+        return advised instanceof TaskScheduler scheduler ? TriggeredTask.watch(scheduler) : advised;
     }
 
     @Override
     public void start() {
-        interceptor.start();
+        admission.setStopping(false);
     }
 
     @Override
     public void stop() {
-        interceptor.stop(() -> {});
+        stop(() -> {});
     }
 
     @Override
     public void stop(Runnable callback) {
-        interceptor.stop(callback);
+        admission.setStopping(true);
+        interceptor.afterCalls(callback);
     }
 
     @Override
     public boolean isRunning() {
-        return interceptor.isRunning();
+        return !admission.isStopping();
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import java.time.Duration;
@@ -102,5 +103,67 @@ class LeaderOnlyTest {
                 .hasMessageContaining("no Lifecycle");
         assertThatThrownBy(() -> Instance.of(backEnd, Leading.class, StartsEverywhere.class))
                 .hasMessageContaining("isAutoStartup()");
+    }
+
+    static class OnMethod {
+        @LeaderOnly("k")
+        void poll() {}
+    }
+
+    static class Watcher extends Plain implements SmartLifecycle {}
+
+    static class Injected {
+        @Bean
+        SmartLifecycle watcher(Consumer consumer) {
+            return new Watcher();
+        }
+    }
+
+    @Test
+    void anAnnotationThatWouldHaveNoEffectIsRefused() {
+        assertThatThrownBy(() -> Instance.of(backEnd, Leading.class, OnMethod.class))
+                .hasMessageContaining("use @Leased");
+        assertThatThrownBy(() -> Instance.of(backEnd, Leading.class, Consumer.class, Injected.class))
+                .hasMessageContaining("'watcher' depends on it");
+    }
+
+    @LeaderOnly("${shop:consumer}")
+    static class Failing extends Plain {
+        @Override
+        public void stop() {
+            throw new IllegalStateException("on purpose");
+        }
+    }
+
+    @Test
+    void aBeanThatFailsToStopKeepsNoOtherRunning() {
+        try (Instance one = Instance.of(backEnd, Leading.class, Consumer.class, Failing.class)) {
+            Consumer consumer = one.bean(Consumer.class);
+            await().until(one.bean(Failing.class)::isRunning);
+            assertThat(one.bean(LeaseClient.class).held())
+                    .extracting(Lease::key)
+                    .containsExactly("consumer");
+            one.bean(LeaderOnlyBeans.class).stop();
+            assertThat(consumer.isRunning()).isFalse();
+        }
+    }
+
+    static class Plain implements Lifecycle {
+        private volatile boolean running;
+
+        @Override
+        public void start() {
+            running = true;
+        }
+
+        @Override
+        public void stop() {
+            running = false;
+        }
+
+        @Override
+        public boolean isRunning() {
+            return running;
+        }
     }
 }

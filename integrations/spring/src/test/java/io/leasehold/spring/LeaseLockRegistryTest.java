@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaseClient;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LeaseLockRegistryTest {
@@ -35,5 +37,30 @@ class LeaseLockRegistryTest {
         }
         assertThatThrownBy(() -> new LeaseLockRegistry(LeaseClient.open(uri), "k", 0))
                 .hasMessageContaining("0");
+    }
+
+    @Test
+    void withALeaseForEachKeyOnlyTheSameKeyIsBlocked() {
+        String uri = "local:" + UUID.randomUUID();
+        try (LeaseClient one = LeaseClient.open(uri);
+                LeaseClient two = LeaseClient.open(uri)) {
+            LeaseLockRegistry here = new LeaseLockRegistry(one, "messages/");
+            LeaseLockRegistry there = new LeaseLockRegistry(two, "messages/");
+            for (String key : List.of("leader", "two\nlines", "x".repeat(999))) {
+                here.obtain(key).lock();
+                assertThat(here.obtain(key).tryLock())
+                        .as("the same thread again")
+                        .isTrue();
+                here.obtain(key).unlock();
+                assertThat(there.obtain(key).tryLock()).isFalse();
+                assertThat(IntStream.range(0, 300).mapToObj(there::obtain)).allSatisfy(lock -> {
+                    assertThat(lock.tryLock()).isTrue();
+                    lock.unlock();
+                });
+                here.obtain(key).unlock();
+                assertThatThrownBy(() -> here.obtain(key).unlock()).isInstanceOf(IllegalMonitorStateException.class);
+            }
+            assertThat(one.held()).isEmpty();
+        }
     }
 }

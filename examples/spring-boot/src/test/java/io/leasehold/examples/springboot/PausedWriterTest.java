@@ -58,18 +58,15 @@ class PausedWriterTest {
     @Test
     void theTransactionOfAPausedWriterIsRolledBack() throws Exception {
         String fenced = "--leasehold.fenced-transactions=true";
-        // not with SET: the instance that loses the race to create the gate's table rolls back, and that undoes a SET
-        String timeout =
-                "--spring.datasource.hikari.data-source-properties.options=-c idle_in_transaction_session_timeout=1s";
-        try (Instance paused = start(fenced, timeout);
+        try (Instance paused = start(fenced);
                 Instance other = start(fenced)) {
             countWhilePaused("two transactions", 0, paused, other);
             paused.awaitText("two transactions: rolled back, io.leasehold.StaleTokenException");
             assertThat(number()).isEqualTo(2);
 
-            // it has passed the gate, and keeps the other one out until the server ends its transaction
+            // its open transaction does not keep the other one out
             countWhilePaused("one transaction", 2, paused, other);
-            paused.awaitText("one transaction: rolled back");
+            paused.awaitText("one transaction: rolled back, io.leasehold.StaleTokenException");
             assertThat(number()).isEqualTo(4);
         }
     }

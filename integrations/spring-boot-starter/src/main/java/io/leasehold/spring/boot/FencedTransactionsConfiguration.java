@@ -4,6 +4,7 @@ import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.spring.FencedTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,11 +13,13 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 
-/** Adds the gate to all transactions, and its table to all databases. */
+/** Adds the gate to all connections, and its table to all databases. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(JdbcTransactionObjectSupport.class)
 @ConditionalOnProperty("leasehold.fenced-transactions")
@@ -25,8 +28,12 @@ class FencedTransactionsConfiguration {
     private static final Logger LOG = LoggerFactory.getLogger(FencedTransactions.class);
 
     @Bean
-    static FencedTransactions fencedTransactions(ObjectProvider<Telemetry> telemetry) {
-        return new FencedTransactions(key -> telemetry.forEach(listener -> listener.refused(key)));
+    static FencedTransactions fencedTransactions(ObjectProvider<Telemetry> telemetry, Environment environment) {
+        FencedTransactions fenced = new FencedTransactions(key -> telemetry.forEach(listener -> listener.refused(key)));
+        Binder.get(environment)
+                .bind("leasehold.gate-timeout", Duration.class)
+                .ifBound(fenced::setTimeout); // no bean may exist so early
+        return fenced;
     }
 
     /** After the application's migrations, some of which want an empty database. Also where a second database is no default candidate. */
@@ -45,10 +52,12 @@ class FencedTransactionsConfiguration {
                 askForTable(database);
             } catch (SQLException e) {
                 LOG.warn(
-                        "the gate's table could not be created; transactions under a lease fail unless it exists: {}",
+                        "the gate's table could not be created; writes under a lease fail unless it exists: {}",
                         JdbcFencingGate.DDL,
                         e);
             }
+        } catch (RuntimeException e) {
+            LOG.debug("a routing data source has no target yet; each gets the gate's table at its first use", e);
         }
     }
 

@@ -11,6 +11,8 @@ import io.leasehold.spring.LeaderOnlyBeans;
 import io.leasehold.spring.LeaseSpecs;
 import io.leasehold.spring.LeasedPostProcessor;
 import io.micrometer.observation.ObservationRegistry;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -23,14 +25,16 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.core.task.TaskExecutor;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 /** Opens a {@link LeaseClient} and makes {@link io.leasehold.spring.Leased} work. */
 @AutoConfiguration
-@EnableConfigurationProperties(LeaseholdProperties.class)
+@EnableConfigurationProperties({LeaseholdProperties.class, LeaseholdLimits.class})
 @Import({
+    Migrations.class,
     FencedTransactionsConfiguration.class,
     MetricsConfiguration.class,
     EndpointConfiguration.class,
@@ -40,6 +44,9 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 public class LeaseholdAutoConfiguration {
 
     private static final String CLIENT = "leaseClient";
+
+    /** Runners and the first requests would fail although the server is healthy. */
+    private static final Duration FIRST_CONNECTION = Duration.ofSeconds(10);
 
     /** For Spring. */
     public LeaseholdAutoConfiguration() {}
@@ -52,8 +59,11 @@ public class LeaseholdAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LeaseSpecs leaseSpecs(LeaseholdProperties properties) {
-        return properties::spec;
+    LeaseSpecs leaseSpecs(LeaseholdProperties properties, LeaseholdLimits limits) {
+        Duration atMostFor = limits.atMostFor();
+        return atMostFor == null
+                ? properties::spec
+                : key -> properties.spec(key).atMostFor(atMostFor);
     }
 
     /** The application starts although the server cannot be reached. */
@@ -61,13 +71,16 @@ public class LeaseholdAutoConfiguration {
     @ConditionalOnMissingBean
     LeaseClient leaseClient(
             LeaseholdProperties properties,
+            LeaseholdLimits limits,
+            Environment environment,
             ObjectProvider<LeaseListener> listeners,
             ObjectProvider<ObservationRegistry> observations,
             ConfigurableListableBeanFactory beans) {
         LeaseClient.Builder builder = LeaseClient.builder()
                 .require(properties.require().toArray(Capability[]::new))
                 .retention(properties.retention())
-                .connectInBackground();
+                .shareHeartbeatsFrom(limits.shareHeartbeatsFrom())
+                .connectInBackground(FIRST_CONNECTION);
         if (properties.holder() != null) {
             builder.holder(HolderId.of(properties.holder()));
         }
@@ -75,9 +88,12 @@ public class LeaseholdAutoConfiguration {
         // A driver of the application, such as its RedisClient. A provider over its DataSource comes in here too.
         ProviderOpener own = beans.getBeanProvider(ProviderOpener.class).getIfAvailable();
         if (own == null) {
-            builder.settings(settings(properties, beans));
+            builder.settings(settings(properties, beans, environment));
         } else {
             builder.provider(own);
+        }
+        if (own != null || properties.uri() == null || properties.uri().startsWith("jdbc:")) {
+            Migrations.runFirst(beans);
         }
         closeAfterJobs(beans);
         ObservationRegistry registry = observations.getIfUnique();
@@ -85,12 +101,17 @@ public class LeaseholdAutoConfiguration {
         return registry == null ? client : new ObservedLeaseClient(client, registry);
     }
 
-    private static ProviderSettings settings(LeaseholdProperties properties, BeanFactory beans) {
-        if (properties.uri() == null) {
-            throw new IllegalStateException("leasehold.uri is not set; it names the server that keeps the leases,"
-                    + " such as redis://localhost:6379, and the artifact leasehold-provider-redis must be there");
-        }
-        ProviderSettings.Builder settings = ProviderSettings.from(properties.uri());
+    private static ProviderSettings settings(
+            LeaseholdProperties properties, BeanFactory beans, Environment environment) {
+        ProviderSettings.Builder settings = Optional.ofNullable(properties.uri())
+                .map(ProviderSettings::from)
+                .or(() -> ApplicationDatabase.hasProvider()
+                        ? new ApplicationDatabase(beans, environment).settings()
+                        : Optional.empty())
+                .orElseThrow(() ->
+                        new IllegalStateException("leasehold.uri is not set; it names the server that keeps the leases,"
+                                + " such as redis://localhost:6379, and the artifact leasehold-provider-redis must be there."
+                                + " With leasehold-provider-jdbc, spring.datasource.url is enough"));
         properties.settings().forEach(settings::set);
         String bundle = properties.ssl().bundle();
         if (bundle != null) {

@@ -12,14 +12,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The properties that begin with {@code leasehold}.
  *
- * @param uri where the leases are kept, such as redis://localhost:6379
+ * @param uri where the leases are kept, such as redis://localhost:6379; the application's database if not set
  * @param settings the settings of the provider, in place of those in the URI
  * @param ssl how to connect with TLS
  * @param ttl how long a key stays taken if its holder dies
  * @param holder the name of this instance, for people; random if not set
  * @param require promises of the back end without which the application must not start to lease
  * @param retention how long the record of a key stays that nobody uses
- * @param fencedTransactions whether transactions under a lease pass a gate in their database
+ * @param fencedTransactions whether writes under a lease pass a gate in their database
  * @param leases what differs for single keys, such as leasehold.leases.nightly-report.ttl
  */
 @ConfigurationProperties("leasehold")

@@ -1,0 +1,89 @@
+package io.leasehold.spring;
+
+import io.leasehold.LeaseSpec;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
+import org.springframework.context.expression.MethodBasedEvaluationContext;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.expression.Expression;
+import org.springframework.expression.ParserContext;
+import org.springframework.expression.common.CompositeStringExpression;
+import org.springframework.expression.common.LiteralExpression;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.VariableReference;
+import org.springframework.expression.spel.standard.SpelExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+
+/** The key of a {@link Leased} method. To Spring, an unknown variable is null and null is no text, which would give all callers the same key. */
+final class KeyExpression {
+
+    private static final Object NO_ROOT = new Object();
+    private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
+
+    private final Method method;
+    private final BeanFactory beans;
+    private final String text;
+    private final List<Expression> parts;
+
+    /** Throws if the text cannot give a key. */
+    KeyExpression(String text, Method method, BeanFactory beans) {
+        this.method = method;
+        this.beans = beans;
+        this.text = text;
+        Expression whole = new SpelExpressionParser().parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
+        this.parts = whole instanceof CompositeStringExpression composite
+                ? List.of(composite.getExpressions())
+                : List.of(whole);
+        if (whole instanceof LiteralExpression) {
+            LeaseSpec unused = LeaseSpec.of(text);
+        }
+        for (Expression part : parts) {
+            if (part instanceof SpelExpression expression) {
+                requireKnownVariables(expression.getAST());
+            }
+        }
+    }
+
+    private void requireKnownVariables(SpelNode node) {
+        if (node instanceof VariableReference) {
+            String name = node.toStringAST().substring(1);
+            String[] known = NAMES.getParameterNames(method);
+            boolean isByPosition =
+                    name.matches("[ap][0-9]{1,3}") && Integer.parseInt(name.substring(1)) < method.getParameterCount();
+            boolean isByName = known != null && Arrays.asList(known).contains(name);
+            if (!isByPosition && !isByName && !name.equals("this") && !name.equals("root")) {
+                throw new IllegalArgumentException("the key uses #" + name + ", but "
+                        + (known == null
+                                ? "the class has no names of parameters; compile it with -parameters, or write #p0"
+                                : "the parameters are " + Arrays.toString(known)));
+            }
+        }
+        for (int i = 0; i < node.getChildCount(); i++) {
+            requireKnownVariables(node.getChild(i));
+        }
+    }
+
+    String text() {
+        return text;
+    }
+
+    String of(@Nullable Object[] arguments) {
+        MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(NO_ROOT, method, arguments, NAMES);
+        context.setBeanResolver(new BeanFactoryResolver(beans));
+        StringBuilder key = new StringBuilder();
+        for (Expression part : parts) {
+            String value = part.getValue(context, String.class);
+            if (value == null) {
+                throw new IllegalArgumentException(
+                        "@Leased of " + method + " has no key: " + part.getExpressionString() + " is null");
+            }
+            key.append(value);
+        }
+        return key.toString();
+    }
+}

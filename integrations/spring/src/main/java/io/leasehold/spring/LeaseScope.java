@@ -1,0 +1,181 @@
+package io.leasehold.spring;
+
+import io.leasehold.Fence;
+import io.leasehold.Lease;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/** The leases of one thread. All of them fence its writes. */
+final class LeaseScope {
+
+    static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronizationManager",
+            LeaseScope.class.getClassLoader());
+
+    private static final ThreadLocal<@Nullable LeaseScope> OF_THREAD = new ThreadLocal<>();
+
+    /** The oldest first. */
+    private final List<Entry> entries = new ArrayList<>();
+
+    private int unfencedCalls;
+
+    private LeaseScope() {}
+
+    private enum Role {
+        /** Its work runs on this thread. */
+        WORKING,
+        /** Its work has returned into a transaction that is still open. */
+        COMMITTING,
+        /** Another thread has passed work to this one. That thread goes on, so this one has not the key for itself. */
+        INHERITED
+    }
+
+    private static final class Entry {
+        private final Lease lease;
+        private final Optional<Holding> holding;
+        private Role role;
+
+        private Entry(Lease lease, Optional<Holding> holding, Role role) {
+            this.lease = lease;
+            this.holding = holding;
+            this.role = role;
+        }
+    }
+
+    /**
+     * A lease under which this thread may do further exclusive work.
+     *
+     * @param holding empty while another framework decides when the lease ends
+     */
+    record Own(Lease lease, Optional<Holding> holding) {}
+
+    private static LeaseScope require() {
+        LeaseScope scope = OF_THREAD.get();
+        if (scope == null) {
+            scope = new LeaseScope();
+            OF_THREAD.set(scope);
+        }
+        return scope;
+    }
+
+    private static List<Entry> entries() {
+        LeaseScope scope = OF_THREAD.get();
+        return scope == null ? List.of() : scope.entries;
+    }
+
+    private void forgetIfEmpty() {
+        if (entries.isEmpty() && unfencedCalls == 0 && OF_THREAD.get() == this) {
+            OF_THREAD.remove();
+        }
+    }
+
+    /** The lease of the innermost work. */
+    static Optional<Lease> current() {
+        return last(entry -> entry.role != Role.COMMITTING).map(entry -> entry.lease);
+    }
+
+    static Optional<Own> own(String key) {
+        Predicate<Entry> usable =
+                entry -> entry.role != Role.INHERITED && entry.lease.key().equals(key) && entry.lease.isHeld();
+        return last(usable.and(entry -> entry.holding.isPresent()))
+                .or(() -> last(usable))
+                .map(entry -> new Own(entry.lease, entry.holding));
+    }
+
+    static boolean hasInherited(String key) {
+        return last(entry -> entry.role == Role.INHERITED && entry.lease.key().equals(key))
+                .isPresent();
+    }
+
+    private static Optional<Entry> last(Predicate<Entry> wanted) {
+        return entries().stream().filter(wanted).reduce((before, after) -> after);
+    }
+
+    /** What a write of this thread has to pass. An inherited lease yields to one of the same key that the thread has acquired itself. */
+    static List<Fence> fences() {
+        LeaseScope scope = OF_THREAD.get();
+        return scope == null || scope.unfencedCalls > 0
+                ? List.of()
+                : scope.leases().map(Lease::fence).distinct().toList();
+    }
+
+    private Stream<Lease> leases() {
+        Set<String> ownKeys = entries.stream()
+                .filter(entry -> entry.role != Role.INHERITED)
+                .map(entry -> entry.lease.key())
+                .collect(Collectors.toSet());
+        return entries.stream()
+                .filter(entry -> entry.role != Role.INHERITED || !ownKeys.contains(entry.lease.key()))
+                .map(entry -> entry.lease);
+    }
+
+    /** Returns what leaves the lease again. If the thread is in a transaction then, the lease stays until that has ended. */
+    static Runnable enter(Lease lease, Optional<Holding> holding) {
+        LeaseScope scope = require();
+        Entry entry = new Entry(lease, holding, Role.WORKING);
+        scope.entries.add(entry);
+        holding.ifPresent(Holding::retain);
+        return () -> scope.leave(entry);
+    }
+
+    private void leave(Entry entry) {
+        if (entry.role != Role.WORKING) {
+            return;
+        }
+        entry.role = Role.COMMITTING;
+        Runnable end = () -> {
+            entries.remove(entry);
+            forgetIfEmpty();
+            entry.holding.ifPresent(Holding::release);
+        };
+        if (HAS_TRANSACTIONS) {
+            OpenTransactions.afterAll(end);
+        } else {
+            end.run();
+        }
+    }
+
+    /** Returns what switches fencing on again. */
+    static Runnable unfence() {
+        LeaseScope scope = require();
+        scope.unfencedCalls++;
+        return () -> {
+            scope.unfencedCalls--;
+            scope.forgetIfEmpty();
+        };
+    }
+
+    /** What work takes with it to another thread. */
+    record Snapshot(List<Lease> leases, boolean isUnfenced) {
+
+        static Snapshot take() {
+            LeaseScope scope = OF_THREAD.get();
+            return scope == null
+                    ? new Snapshot(List.of(), false)
+                    : new Snapshot(scope.leases().toList(), scope.unfencedCalls > 0);
+        }
+
+        /** Adds to what the thread has: a full executor may run the work on the caller's. Returns what takes it away again. */
+        Runnable enter() {
+            LeaseScope scope = require();
+            List<Entry> added = leases.stream()
+                    .map(lease -> new Entry(lease, Optional.empty(), Role.INHERITED))
+                    .toList();
+            int unfenced = isUnfenced ? 1 : 0;
+            scope.entries.addAll(added);
+            scope.unfencedCalls += unfenced;
+            return () -> {
+                scope.entries.removeAll(added);
+                scope.unfencedCalls -= unfenced;
+                scope.forgetIfEmpty();
+            };
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package io.leasehold.spring;
+
+import io.leasehold.Lease;
+import io.leasehold.spi.ThreadLeases;
+import java.util.Optional;
+
+/** Tells the adapter of ShedLock about {@link Leased} methods and Spring's transactions. Not for applications. */
+public final class SpringThreadLeases implements ThreadLeases {
+
+    /** For {@link java.util.ServiceLoader}. */
+    public SpringThreadLeases() {}
+
+    /** Not the adapter's own lock, while it is locked: ShedLock expects a second try to fail. */
+    @Override
+    public Optional<Lease> held(String key) {
+        return LeaseScope.own(key).filter(own -> own.holding().isPresent()).map(LeaseScope.Own::lease);
+    }
+
+    @Override
+    public void closeAfterTransactions(Lease lease) {
+        Holding holding = new Holding(lease, () -> {});
+        LeaseScope.enter(lease, Optional.of(holding)).run();
+        holding.release();
+    }
+}
