@@ -24,6 +24,11 @@ final class AcquireCall extends Call<AcquireResult> {
     /** After so many refused writes, an attempt waits without a place for now. Its writes would only get in the way of others. */
     private static final int MOST_JOINS = 6;
 
+    /** Joining a busy record is a lottery. For so many missed turns, a caller gets as many tries again, so that bad luck does not last. */
+    private static final int LONG_WAIT = 256;
+
+    private static final int MOST_ROUNDS_OF_JOINS = 6;
+
     private final Protocol protocol;
     private final AcquireRequest request;
 
@@ -85,7 +90,12 @@ final class AcquireCall extends Call<AcquireResult> {
         if (names(record) && store.showsUnconfirmedWrites(key)) {
             return request.withTurn(Turn.CONFIRM);
         }
-        return request.turn() == Turn.JOIN && refusals() >= MOST_JOINS ? request.withTurn(Turn.NONE) : request;
+        return request.turn() == Turn.JOIN && refusals() >= mostJoins() ? request.withTurn(Turn.NONE) : request;
+    }
+
+    private long mostJoins() {
+        long rounds = hasMissedTurns() ? 1 + request.patience().missedTurns() / LONG_WAIT : 1;
+        return MOST_JOINS * Math.min(MOST_ROUNDS_OF_JOINS, rounds);
     }
 
     private Duration remaining(Found found) {

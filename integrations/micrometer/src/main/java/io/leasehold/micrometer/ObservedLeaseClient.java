@@ -42,13 +42,13 @@ public final class ObservedLeaseClient implements LeaseClient {
     private final Function<String, String> group;
 
     /**
-     * Observations with the keys as they are. If there are many keys, group them.
+     * Observations with the first 50 keys as they are, and groups for further ones, as {@link LeaseholdMetrics} has them.
      *
      * @param client does the work; closed with this client
      * @param registry gets the observations
      */
     public ObservedLeaseClient(LeaseClient client, ObservationRegistry registry) {
-        this(client, registry, key -> key);
+        this(client, registry, new BoundedKeys());
     }
 
     /**

@@ -50,6 +50,7 @@ final class Admission {
     private final Map<String, Set<String>> jobs = new ConcurrentHashMap<>();
 
     private volatile Clock clock = Clock.systemUTC();
+    private volatile Optional<Duration> atMostFor = Optional.empty();
     private volatile boolean isStopping;
 
     Admission(Supplier<LeaseClient> client, Supplier<LeaseSpecs> specs, Consumer<LeaseSkippedEvent> onSkip) {
@@ -60,6 +61,10 @@ final class Admission {
 
     void setClock(Clock clock) {
         this.clock = clock;
+    }
+
+    void setAtMostFor(Optional<Duration> atMostFor) {
+        this.atMostFor = atMostFor;
     }
 
     void setStopping(boolean isStopping) {
@@ -124,6 +129,7 @@ final class Admission {
         /** A cron job waits for another scheduled job, and knows it by the attribute. */
         private LeaseSpec spec() {
             LeaseSpec spec = method.spec(specs.get().of(key));
+            spec = spec.atMostFor().or(() -> atMostFor).map(spec::atMostFor).orElse(spec);
             return method.hasPeriod() ? with(Map.of(JOB, job()), spec) : spec;
         }
 
@@ -138,7 +144,7 @@ final class Admission {
             if (isSoleCronJob(method)) {
                 return isDone(firing, last) && job().equals(last.get(JOB))
                         ? skip(Reason.RUN_ELSEWHERE)
-                        : acquireAlone(firing);
+                        : acquireAlone(method.hasSeveralCrons() ? firing.withoutNext() : firing);
             }
             return claim(firing) ? Optional.of(acquireAmongJobs(firing)) : skip(Reason.RUN_ELSEWHERE);
         }
@@ -156,7 +162,7 @@ final class Admission {
 
         /** Whether this instance runs the firing. It then runs each call that the firing makes. */
         private boolean claim(Firing firing) throws InterruptedException {
-            String own = recordOfFirings();
+            String own = recordOfFirings(firing);
             Map<String, String> last = attributesOf(own);
             if (!isDone(firing, last)) {
                 LeaseSpec spec =
@@ -176,11 +182,12 @@ final class Admission {
             return instance.equals(last.get(INSTANCE));
         }
 
-        private String recordOfFirings() {
-            String name = key + "#" + job();
-            return name.getBytes(StandardCharsets.UTF_8).length <= LeaseSpec.MAX_KEY_BYTES
-                    ? name
-                    : UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)) + "#" + job();
+        /** One for each schedule, whose hold would keep out the firing of another. */
+        private String recordOfFirings(Firing firing) {
+            String suffix = "#" + HexFormat.of().toHexDigits((job() + firing.schedule()).hashCode());
+            byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+            return (bytes.length + suffix.length() <= LeaseSpec.MAX_KEY_BYTES ? key : UUID.nameUUIDFromBytes(bytes))
+                    + suffix;
         }
 
         /** Waits for another scheduled job, but not for an earlier run of this one, nor for anybody else. */

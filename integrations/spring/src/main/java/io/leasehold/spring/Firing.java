@@ -13,9 +13,10 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
  * clocks differ and some are late.
  *
  * @param next empty if the trigger cannot be asked ahead
+ * @param schedule the cron expression; empty if the trigger tells none
  * @param task as the scheduler's task describes itself
  */
-record Firing(Instant time, Optional<Instant> next, String task) {
+record Firing(Instant time, Optional<Instant> next, String schedule, String task) {
 
     /** Of the clocks of two instances. A clock that is wrong by more must not stop the job of all others. */
     private static final Duration LARGEST_DIFFERENCE = Duration.ofMinutes(1);
@@ -64,6 +65,11 @@ record Firing(Instant time, Optional<Instant> next, String task) {
         Duration left =
                 next.map(later -> Duration.between(now, later).dividedBy(2)).orElse(Duration.ZERO);
         return Durations.max(SHORTEST_HOLD, Durations.min(left, LONGEST_HOLD));
+    }
+
+    /** For a job whose next firing may come from another schedule. */
+    Firing withoutNext() {
+        return new Firing(time, Optional.empty(), schedule, task);
     }
 
     /** How long a run may wait for another job that has its key. */

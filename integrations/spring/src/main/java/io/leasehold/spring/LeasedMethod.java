@@ -48,7 +48,7 @@ final class LeasedMethod {
     private final Optional<Duration> ttl;
     private final Leased.IfTaken ifTaken;
     private final boolean interrupt;
-    private final boolean hasCron;
+    private final long crons;
     private final boolean hasPeriod;
 
     /**
@@ -76,11 +76,12 @@ final class LeasedMethod {
         this.interrupt = leased.interrupt();
         Set<Scheduled> schedules =
                 AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
-        this.hasCron = schedules.stream().anyMatch(schedule -> isCron(schedule, beans));
+        this.crons =
+                schedules.stream().filter(schedule -> isCron(schedule, beans)).count();
         this.hasPeriod = schedules.stream().anyMatch(schedule -> schedule.cron().isEmpty());
         refuseIf(ttl.filter(Duration::isZero).isPresent(), "its ttl is zero");
         refuseIf(
-                waitFor.isPresent() && hasCron,
+                waitFor.isPresent() && hasCron(),
                 "instances that wait would run one firing after the other. Remove waitFor or the cron expression");
     }
 
@@ -166,7 +167,11 @@ final class LeasedMethod {
     }
 
     boolean hasCron() {
-        return hasCron;
+        return crons > 0;
+    }
+
+    boolean hasSeveralCrons() {
+        return crons > 1;
     }
 
     boolean hasPeriod() {

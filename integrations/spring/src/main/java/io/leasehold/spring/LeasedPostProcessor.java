@@ -4,6 +4,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import java.lang.reflect.Method;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -79,6 +80,15 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
      */
     public void setClock(Clock clock) {
         admission.setClock(clock);
+    }
+
+    /**
+     * Limits the leases of all methods for which neither the annotation nor the {@link LeaseSpecs} do. Leaders are not limited.
+     *
+     * @param atMostFor as {@link LeaseSpec#atMostFor}
+     */
+    public void setAtMostFor(Duration atMostFor) {
+        admission.setAtMostFor(LeaseSpec.of("any").atMostFor(atMostFor).atMostFor());
     }
 
     @Override

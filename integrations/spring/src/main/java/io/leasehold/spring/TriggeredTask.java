@@ -77,7 +77,12 @@ final class TriggeredTask implements SchedulingAwareRunnable, Trigger {
         // a trigger that counts from now gives times that no other instance has
         Optional<Instant> time =
                 Optional.ofNullable(planned.poll()).filter(instant -> instant.get(ChronoField.NANO_OF_SECOND) == 0);
-        time.ifPresentOrElse(instant -> new Firing(instant, after(instant), task.toString()).run(task), task);
+        time.ifPresentOrElse(
+                instant -> new Firing(instant, after(instant), schedule(), task.toString()).run(task), task);
+    }
+
+    private String schedule() {
+        return trigger instanceof CronTrigger cron ? cron.getExpression() : "";
     }
 
     private Optional<Instant> after(Instant time) {

@@ -59,7 +59,7 @@ class FiringTest {
     @Test
     void aRunForAFiringIsEnoughUnlessItsClockWasWrong() {
         Instant now = Instant.parse("2026-12-23T12:00:00Z");
-        Firing firing = new Firing(now, Optional.empty(), "");
+        Firing firing = new Firing(now, Optional.empty(), "", "");
         assertThat(firing.isDoneAfter(now, now)).isTrue();
         assertThat(firing.isDoneAfter(now.plusSeconds(59), now)).isTrue(); // by an instance whose clock is ahead
         assertThat(firing.isDoneAfter(now.minusSeconds(60), now)).isFalse();

@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
 import io.leasehold.spring.LeaseSkippedEvent.Reason;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,6 +94,25 @@ class SchedulesTest {
         fire();
         assertThat(RUNS).containsExactlyInAnyOrder("load", "export");
         assertThat(SKIPPED).containsExactly(Reason.RUN_ELSEWHERE, Reason.RUN_ELSEWHERE);
+    }
+
+    static class TwoSchedules {
+        @Scheduled(cron = "0 0 2 * * *")
+        @Scheduled(cron = "1 0 2 * * *")
+        @Leased("two")
+        void run() {
+            RUNS.add("two");
+        }
+    }
+
+    @Test
+    void aRunDoesNotKeepTheKeyUntilTheFiringOfAnotherSchedule() throws InterruptedException {
+        start(TwoSchedules.class);
+        instances.get(0).bean(ManualScheduler.class).fireAfter(Instant.now());
+        assertThat(RUNS).isNotEmpty();
+        assertThat(instances.get(0).bean(LeaseClient.class).inspect("two").orElseThrow())
+                .matches(record -> !record.attributes().containsKey(LeaseSpec.MINIMUM_HOLD)
+                        || record.ttl().compareTo(Duration.ofSeconds(1)) < 0);
     }
 
     static class Mixed {

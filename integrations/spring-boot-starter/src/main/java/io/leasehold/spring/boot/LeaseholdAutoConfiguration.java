@@ -21,6 +21,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
@@ -53,17 +54,18 @@ public class LeaseholdAutoConfiguration {
 
     @Bean
     static LeasedPostProcessor leasedPostProcessor(
-            ObjectProvider<LeaseClient> client, ObjectProvider<LeaseSpecs> specs) {
-        return new LeasedPostProcessor(client, specs);
+            ObjectProvider<LeaseClient> client, ObjectProvider<LeaseSpecs> specs, Environment environment) {
+        LeasedPostProcessor leased = new LeasedPostProcessor(client, specs);
+        Binder.get(environment)
+                .bind("leasehold.at-most-for", Duration.class)
+                .ifBound(leased::setAtMostFor); // no bean may exist so early
+        return leased;
     }
 
     @Bean
     @ConditionalOnMissingBean
-    LeaseSpecs leaseSpecs(LeaseholdProperties properties, LeaseholdLimits limits) {
-        Duration atMostFor = limits.atMostFor();
-        return atMostFor == null
-                ? properties::spec
-                : key -> properties.spec(key).atMostFor(atMostFor);
+    LeaseSpecs leaseSpecs(LeaseholdProperties properties) {
+        return properties::spec;
     }
 
     /** The application starts although the server cannot be reached. */
