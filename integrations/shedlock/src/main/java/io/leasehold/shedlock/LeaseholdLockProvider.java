@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.function.Function;
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -118,32 +118,48 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
         });
     }
 
-    private final class LeaseLock extends AbstractSimpleLock {
+    /** Not ShedLock's own base class: that refuses to unlock after an extension has failed, and the thread would keep the lease for ever. */
+    private final class LeaseLock implements SimpleLock {
+        private final LockConfiguration configuration;
         private final Lease lease;
         private final Runnable unlock;
+        private boolean isValid = true;
 
         private LeaseLock(LockConfiguration configuration, Lease lease, Runnable unlock) {
-            super(configuration);
+            this.configuration = configuration;
             this.lease = lease;
             this.unlock = unlock;
         }
 
         @Override
-        protected void doUnlock() {
+        public void unlock() {
+            requireValid();
+            isValid = false;
             unlock.run();
         }
 
         /** Heartbeats extend the lease by themselves, so only its two times change. */
         @Override
-        protected Optional<SimpleLock> doExtend(LockConfiguration next) {
+        public Optional<SimpleLock> extend(Duration lockAtMostFor, Duration lockAtLeastFor) {
+            requireValid();
+            LockConfiguration next =
+                    new LockConfiguration(ClockProvider.now(), configuration.getName(), lockAtMostFor, lockAtLeastFor);
             try {
-                lease.holdAtLeastFor(next.getLockAtLeastFor());
+                lease.holdAtLeastFor(lockAtLeastFor);
                 if (hasLimit) {
                     lease.holdAtMostFor(limitOf(next));
                 }
-                return Optional.of(new LeaseLock(next, lease, unlock));
             } catch (LeaseLostException e) {
                 return Optional.empty();
+            }
+            isValid = false;
+            return Optional.of(new LeaseLock(next, lease, unlock));
+        }
+
+        private void requireValid() {
+            if (!isValid) {
+                throw new IllegalStateException(
+                        "the lock of '" + configuration.getName() + "' has been unlocked or extended already");
             }
         }
     }

@@ -88,4 +88,20 @@ class LeaseholdLockProviderTest {
         assertThat(two.lock(lock(Duration.ZERO))).isPresent();
         assertThat(extended.extend(Duration.ofMinutes(10), Duration.ZERO)).isEmpty();
     }
+
+    @Test
+    void aJobWhoseExtensionHasFailedStillLeavesItsLease() {
+        List<String> current = new ArrayList<>();
+        SimpleLock lock = new LeaseholdLockProvider(leases.client(), lease -> {
+                    current.add(lease.key());
+                    return current::clear;
+                })
+                .lock(lock(Duration.ZERO))
+                .orElseThrow();
+        leases.takeOver("report");
+        assertThat(lock.extend(Duration.ofMinutes(10), Duration.ZERO)).isEmpty();
+        assertThat(current).as("its writes are still fenced").containsExactly("report");
+        lock.unlock();
+        assertThat(current).isEmpty();
+    }
 }
