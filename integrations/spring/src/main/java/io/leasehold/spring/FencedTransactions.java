@@ -56,7 +56,7 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
     private static final Logger LOG = LoggerFactory.getLogger(FencedTransactions.class);
 
     private final transient Consumer<String> onRefusal;
-    private volatile Duration timeout = Duration.ofSeconds(10);
+    private transient volatile Duration timeout = Duration.ofSeconds(10);
 
     /**
      * Checks no transaction until Spring has made a transaction manager.
