@@ -308,6 +308,8 @@ class LateWritersTest {
                     deposit(one, account);
                     Stream.generate(() -> one.onWorker(() -> one.in(Propagation.REQUIRED, () -> {
                                 one.sql().update("INSERT INTO booking VALUES (?, 'worker')", account);
+                                together.arriveAndAwaitAdvance(); // connecting takes time, and after the check the
+                                // server grants little
                                 Bank.BEFORE_COMMIT.set(together::arriveAndAwaitAdvance);
                             })))
                             .limit(4)
