@@ -77,9 +77,8 @@ final class QueueRules {
         if (request.term() > record.term() || (place.isEmpty() && turnWasMissed)) {
             return List.of();
         }
-        if (hasExpired
-                && LeaseRules.isMinimumHold(
-                        record)) { // it ends by several clocks, and the fastest need not be in front
+        // a minimum hold ends by several clocks, and the fastest need not be in front
+        if (hasExpired && LeaseRules.isMinimumHold(record)) {
             return record.queue().stream()
                     .filter(waiter -> !waiter.leaseId().equals(request.leaseId()))
                     .toList();

@@ -53,8 +53,9 @@ class TableCheckTest {
         }
     };
 
+    @SuppressWarnings("deprecation") // the released name
     private DynamoDbLeases leases() {
-        return DynamoDbLeases.using("leases").client(service);
+        return DynamoDbLeases.in("leases").client(service);
     }
 
     private static Supplier<TableDescription> missing() {

@@ -91,9 +91,10 @@ class PostgresTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the released name
     void aFreeKeyCostsOneRequest() throws Exception {
         Pool pool = new Pool();
-        try (WriteLeaseProvider provider = JdbcLeases.using(pool).open();
+        try (WriteLeaseProvider provider = JdbcLeases.in(pool).open();
                 LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("cheap", LONG).close();
             int before = pool.given.get();

@@ -15,7 +15,7 @@ public final class RaftLeases implements ProviderBuilder {
     }
 
     /**
-     * Starts with the members and the settings, as in {@code raft://host1:9701,host2:9701,host3:9701?tls=required}.
+     * Starts with the members and the settings, as in {@code raft://host1:9701,host2:9701,host3:9701?tls=on}.
      *
      * @throws IllegalArgumentException if that is no URI
      */

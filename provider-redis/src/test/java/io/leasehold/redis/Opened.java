@@ -49,7 +49,11 @@ final class Opened implements AutoCloseable {
     }
 
     static Opened with(RedisLeases builder) {
-        return new Opened(builder::open);
+        return by(builder::open);
+    }
+
+    static Opened by(Function<ProviderContext, WriteLeaseProvider> opening) {
+        return new Opened(opening);
     }
 
     private final class Context implements ProviderContext {

@@ -8,6 +8,7 @@ import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.tck.ServerProcess;
 import io.lettuce.core.AclSetuserArgs;
 import io.lettuce.core.ClientOptions;
@@ -200,6 +201,7 @@ class OpeningTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the released name
     void r12_1_whatIsHandedInStaysOpen() throws Exception {
         start();
         RedisURI uri = RedisURI.create("127.0.0.1", server.port());
@@ -209,8 +211,15 @@ class OpeningTest {
                 .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
                 .build());
         try (StatefulRedisConnection<String, String> mine = client.connect()) {
+            LeaseGuard first;
             try (Opened onClient = Opened.with(RedisLeases.using(client, uri).namespace("a"))) {
-                onClient.release(onClient.acquire("orders"));
+                first = onClient.acquire("orders");
+                onClient.release(first);
+            }
+            try (Opened onClient =
+                    Opened.by(RedisProviderBuilder.on(client, uri).namespace("a")::open)) {
+                assertThat(onClient.acquire("orders").token().generation())
+                        .isEqualTo(first.token().generation() + 1);
             }
             assertThat(mine.sync().ping()).isEqualTo("PONG");
             await("only the application's own connection is left")

@@ -102,6 +102,7 @@ class S3ProviderTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the released name
     void theApplicationsClientStaysOpen() throws Exception {
         try (S3Client s3 = server.client()) {
             try (LeaseClient leases = LeaseClient.builder()
@@ -109,10 +110,15 @@ class S3ProviderTest {
                     .open()) {
                 leases.acquire("report", LONG).close();
             }
+            try (LeaseClient leases = LeaseClient.builder()
+                    .provider(S3ProviderFactory.over(s3, "s3://test/jobs"))
+                    .open()) {
+                leases.acquire("invoices", LONG).close();
+            }
             assertThat(s3.listObjectsV2(list -> list.bucket("test").prefix("jobs/"))
                             .contents())
                     .extracting(found -> found.key())
-                    .contains("jobs/report.lease.json");
+                    .contains("jobs/report.lease.json", "jobs/invoices.lease.json");
         }
     }
 }

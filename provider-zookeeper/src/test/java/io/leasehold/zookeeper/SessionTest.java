@@ -40,10 +40,11 @@ class SessionTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the released name
     void aLeaseOutlivesTheSessionItWasGrantedIn() throws Exception {
         try (CuratorFramework curator = curator();
                 WriteLeaseProvider provider =
-                        ZooKeeperLeases.using(curator).namespace(namespace).open(Opened.context());
+                        ZooKeeperProvider.over(curator).namespace(namespace).open(Opened.context());
                 LeaseClient leases = LeaseClient.builder().provider(provider).open();
                 Lease lease = leases.tryAcquire(LeaseSpec.of("k").ttl(TTL)).orElseThrow()) {
             long session = zooKeeperOf(curator).getSessionId();
@@ -98,10 +99,11 @@ class SessionTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the released name
     void aPlainClientIsNotClosedAndItsEndIsNamed() throws Exception {
         ZooKeeper zk = Opened.admin(SERVER);
         WriteLeaseProvider provider =
-                ZooKeeperLeases.using(zk).namespace(namespace).open(Opened.context());
+                ZooKeeperProvider.over(zk).namespace(namespace).open(Opened.context());
         try (LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("k").close();
         }

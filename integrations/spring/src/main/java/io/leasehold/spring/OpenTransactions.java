@@ -83,7 +83,7 @@ final class OpenTransactions implements TransactionExecutionListener {
         ended(transaction);
     }
 
-    /** Also ends those that are completed: Spring tells nobody of a rollback that throws. */
+    /** Also ends any other that is completed, so that a missing callback cannot keep a lease. */
     private static void ended(TransactionExecution transaction) {
         List<Open> all = OF_THREAD.get();
         List<Open> over = all.stream()

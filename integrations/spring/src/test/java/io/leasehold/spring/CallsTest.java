@@ -17,14 +17,20 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.task.TaskExecutor;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -145,6 +151,24 @@ class CallsTest {
                             throw new IllegalStateException("on purpose");
                         })))
                 .hasMessage("on purpose");
+        assertThat(isTaken()).isFalse();
+        assertThat(LeaseScope.fences()).isEmpty();
+    }
+
+    /** As when the server has ended the session of a paused transaction. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransactionThatLosesItsConnectionEndsTheLeaseToo(boolean rollsBack) {
+        DataSource database = ((DataSourceTransactionManager) instance.bean("orders", PlatformTransactionManager.class))
+                .getDataSource();
+        assertThatThrownBy(() -> inTransaction("orders", () -> {
+                    calls.under("k", () -> 1);
+                    JdbcUtils.closeConnection(DataSourceUtils.getConnection(database));
+                    if (rollsBack) {
+                        throw new IllegalStateException("on purpose");
+                    }
+                }))
+                .isInstanceOf(TransactionSystemException.class);
         assertThat(isTaken()).isFalse();
         assertThat(LeaseScope.fences()).isEmpty();
     }

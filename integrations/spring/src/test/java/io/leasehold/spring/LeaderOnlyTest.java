@@ -34,24 +34,8 @@ class LeaderOnlyTest {
     }
 
     @LeaderOnly("consumer")
-    static class Consumer implements Lifecycle {
+    static class Consumer extends Plain {
         final List<LeadershipEvent> events = new CopyOnWriteArrayList<>();
-        volatile boolean running;
-
-        @Override
-        public void start() {
-            running = true;
-        }
-
-        @Override
-        public void stop() {
-            running = false;
-        }
-
-        @Override
-        public boolean isRunning() {
-            return running;
-        }
 
         @EventListener
         void changed(LeadershipEvent event) {

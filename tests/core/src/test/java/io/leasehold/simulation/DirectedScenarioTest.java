@@ -10,6 +10,7 @@ import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.simulation.Network.Leg;
@@ -390,5 +391,48 @@ class DirectedScenarioTest {
         play(() -> assertThatThrownBy(() -> world.node("a").client.tryAcquire(key))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("reserved"));
+    }
+
+    @Test
+    void aWaiterKeepsItsPlaceIfAFasterClockEndsAMinimumHold() {
+        scenario.notifies = Scenario.Notifies.NOBODY;
+        play(() -> {
+            Node holder = world.node("holder");
+            take(holder, SPEC.minimumHold(Duration.ofSeconds(5))).release();
+            holder.crash();
+            CompletableFuture<Lease> slow =
+                    waitFor(new Node(world, new Machine(world.time, "slow", 0.002, 0.9, 0), builder -> builder));
+            world.time.pass(0.05);
+            CompletableFuture<Lease> fast =
+                    waitFor(new Node(world, new Machine(world.time, "fast", 0.002, 1.1, 0), builder -> builder));
+            world.time.pass(0.05);
+            LeaseRecord.Waiter first = world.server.record(World.KEY).queue().get(0);
+            world.time.pass(4.7);
+            assertThat(granted(fast).isHeld()).isTrue();
+            assertThat(slow).isNotDone();
+            assertThat(world.server.record(World.KEY).queue()).containsExactly(first);
+        });
+    }
+
+    /** Sessions are listed before these keys, which fill several pages. */
+    @Test
+    void oneCleanupDeletesTheLeasesOfASessionThatItHasDeletedBefore() {
+        scenario.shareFrom = 1;
+        play(() -> {
+            Node dead = world.node("dead");
+            List<Lease> leases = new ArrayList<>();
+            for (int i = 0; i < 1_200; i++) {
+                leases.add(take(dead, LeaseSpec.of("order/" + i)));
+            }
+            pass(1);
+            assertThat(leases).allMatch(Lease::isHeld);
+            dead.crash();
+            new Node(
+                    world,
+                    new Machine(world.time, "cleaner", 0.002, 1, 0),
+                    builder -> builder.retention(Duration.ofHours(1)));
+            world.time.pass(Duration.ofHours(4).toSeconds());
+            assertThat(world.server.keys("order/")).isEmpty();
+        });
     }
 }

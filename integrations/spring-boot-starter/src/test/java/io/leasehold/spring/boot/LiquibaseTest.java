@@ -17,7 +17,10 @@ import liquibase.exception.LiquibaseException;
 import liquibase.integration.spring.SpringLiquibase;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.liquibase.LiquibaseAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -75,5 +78,29 @@ class LiquibaseTest {
         }
         instance.get(2, TimeUnit.MINUTES);
         assertThat(sql.queryForList("SELECT item FROM orders")).hasSize(2);
+    }
+
+    record UsesLeases(LeaseClient client) {}
+
+    /** The client waits for the migrations, and this migration for the client. Either can be asked for first. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMigrationCanUseLeasesThatAreKeptInItsOwnDatabase(boolean clientComesFirst) {
+        database.setURL("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+        new ApplicationContextRunner()
+                .withConfiguration(
+                        AutoConfigurations.of(LeaseholdAutoConfiguration.class, LiquibaseAutoConfiguration.class))
+                .withBean(DataSource.class, () -> database)
+                .withUserConfiguration(
+                        clientComesFirst
+                                ? new Class<?>[] {UsesLeases.class, Migrations.class}
+                                : new Class<?>[] {Migrations.class, UsesLeases.class})
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    assertThat(context.getBean(LeaseClient.class).inspect("liquibase"))
+                            .isPresent();
+                    assertThat(new JdbcTemplate(database).queryForList("SELECT item FROM orders"))
+                            .isNotEmpty();
+                });
     }
 }
