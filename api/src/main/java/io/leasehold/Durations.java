@@ -5,50 +5,64 @@ import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Reads and compares lengths of time, and writes them for people: {@code 10 ms}, {@code 8 s}, {@code 1 h 30 min}. */
 public final class Durations {
 
-    private static final Pattern WITH_ONE_UNIT = Pattern.compile("(-?\\d{1,100}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
+    private static final Pattern PART = Pattern.compile("(\\d{1,100}(?:\\.\\d{1,9})?)(ns|us|ms|min|s|m|h|d)");
+
+    /** Each unit at most once, and the larger ones first. */
+    private static final Pattern WITH_UNITS = Pattern.compile(
+            "-?(?=\\d)(Nd)?(Nh)?(N(min|m))?(Ns)?(Nms)?(Nus)?(Nns)?".replace("N", "\\d{1,100}(\\.\\d{1,9})?"));
 
     private Durations() {}
 
     /**
-     * Reads {@code 0}, {@code 250ms}, {@code 1.5s}, {@code 2m}, {@code 1h30m}, {@code 7d} or ISO 8601, such as {@code PT0.25S}. The result may be negative.
+     * Reads {@code 0}, {@code 250ms}, {@code 1.5s}, {@code 2m}, {@code 1h30m}, {@code 7d} or ISO 8601, such as {@code PT0.25S}. Case and spaces around
+     * the text do not count. The result may be negative.
      *
      * @throws IllegalArgumentException if the text has another form, or is too long for a {@link Duration}
      */
     public static Duration parse(String text) {
-        if (text.equals("0")) {
+        String plain = Whitespace.strip(text).toLowerCase(Locale.ROOT);
+        if (plain.equals("0")) {
             return Duration.ZERO;
         }
-        Matcher parts = WITH_ONE_UNIT.matcher(text);
-        if (!parts.matches()) {
-            return parseIso(text);
+        if (!WITH_UNITS.matcher(plain).matches()) {
+            return parseIso(plain, text);
         }
         try {
-            Duration number = Duration.parse("PT" + parts.group(1) + "S");
-            return switch (parts.group(2)) {
-                case "ms" -> number.dividedBy(1_000);
-                case "m" -> number.multipliedBy(60);
-                case "h" -> number.multipliedBy(3_600);
-                case "d" -> number.multipliedBy(86_400);
-                default -> number;
-            };
+            String sign = plain.startsWith("-") ? "-" : "";
+            return PART.matcher(plain)
+                    .results()
+                    .map(part -> inUnit(Duration.parse("PT" + sign + part.group(1) + "S"), part.group(2)))
+                    .reduce(Duration.ZERO, Duration::plus);
         } catch (ArithmeticException | DateTimeParseException e) {
             throw new IllegalArgumentException(
                     "'" + text + "' is too long; the maximum is " + Long.MAX_VALUE + " s", e);
         }
     }
 
-    private static Duration parseIso(String text) {
+    private static Duration inUnit(Duration seconds, String unit) {
+        return switch (unit) {
+            case "ns" -> seconds.dividedBy(1_000_000_000);
+            case "us" -> seconds.dividedBy(1_000_000);
+            case "ms" -> seconds.dividedBy(1_000);
+            case "m", "min" -> seconds.multipliedBy(60);
+            case "h" -> seconds.multipliedBy(3_600);
+            case "d" -> seconds.multipliedBy(86_400);
+            default -> seconds;
+        };
+    }
+
+    private static Duration parseIso(String plain, String text) {
         try {
-            return Duration.parse(text.startsWith("P") ? text : "PT" + text);
+            return Duration.parse(plain.startsWith("p") ? plain : "PT" + plain);
         } catch (DateTimeParseException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not a duration; write it as 250ms, 15s, 2m, 1h or 7d", e);
+                    "'" + text + "' is not a duration; write it as 250ms, 15s, 2m, 1h or 7d");
         }
     }
 

@@ -66,14 +66,25 @@ public final class ProviderSettings {
     }
 
     /**
-     * Reads a URI, and lets the caller add what a URI cannot say, such as an {@link SSLContext}.
+     * Reads a URI, and lets the caller add what a URI cannot say, such as an {@link SSLContext}. Spaces, line ends and quotes around the URI do not count.
      *
      * @param uri for example {@code redis://host:6379/0?namespace=prod} or {@code file:///var/lib/app/leases}
      * @throws IllegalArgumentException saying which part is malformed, without credentials
      */
     public static Builder from(String uri) {
-        if (uri.startsWith("jdbc:")) {
-            return fromJdbcUrl(uri);
+        String bare = strip(uri);
+        return bare.startsWith("jdbc:") ? fromJdbcUrl(bare) : fromUri(bare);
+    }
+
+    /** Removes what environment files and editors leave around a URI: spaces, line ends, a byte order mark and a pair of quotes. */
+    public static String strip(String uri) {
+        String bare = Whitespace.strip(uri);
+        return bare.matches("(?s)([\"']).*\\1") ? Whitespace.strip(bare.substring(1, bare.length() - 1)) : bare;
+    }
+
+    private static Builder fromUri(String uri) {
+        if (uri.contains("\r") || uri.contains("\n")) {
+            throw new IllegalArgumentException("a provider URI has a line end within it; needed: one line");
         }
         Matcher parts = URI.matcher(uri);
         Builder builder = of(parts.matches() ? parts.group("scheme") : "");
@@ -103,7 +114,12 @@ public final class ProviderSettings {
                 builder.set(decoded(setting.substring(0, equals)), decoded(setting.substring(equals + 1)));
             }
         }
-        return builder.path(decoded(parts.group("path")));
+        String path = parts.group("path");
+        if (!path.endsWith(Whitespace.strip(path)) || (!path.isEmpty() && path.isBlank())) {
+            throw new IllegalArgumentException(
+                    "a provider URI has a space before its '?'; remove it, or write %20 if it belongs to the path");
+        }
+        return builder.path(decoded(path));
     }
 
     /** Refuses nothing, because only the driver knows what is valid. */
@@ -209,8 +225,8 @@ public final class ProviderSettings {
         }
         if (known.stream().noneMatch(Setting::isForOthers)) {
             for (String given : new TreeSet<>(others(known).keySet())) {
-                throw new IllegalArgumentException("'" + scheme + ":' has no setting '" + given + "'; it knows "
-                        + (names.isEmpty() ? "none" : String.join(", ", names)));
+                throw new IllegalArgumentException("'" + scheme + ":' has no setting '" + Secrets.maskValue(given)
+                        + "'; it knows " + (names.isEmpty() ? "none" : String.join(", ", names)));
             }
         }
         if (sslContext.isPresent() && !names.contains(Tls.CA.name())) {
@@ -225,11 +241,12 @@ public final class ProviderSettings {
         if (scheme.equals(
                 "jdbc")) { // drivers also take credentials before a host, behind a semicolon and in parentheses
             String url = jdbcUrl.orElse("jdbc:" + path);
-            return url.replaceFirst("(?s)//[^=]*@|//[^/?;(]*@", "//")
+            return Secrets.maskSettings(url)
+                    .replaceFirst("(?s)//[^/?;(:\\[]*:(?![0-9]{1,5}[/?;,]).*@|//[^=]*@|//[^/?;(]*@", "//")
                     .replaceFirst("(?s)[?;(].*", "")
                     .replaceFirst("(?s):[^:]*@", ":@");
         }
-        return scheme + ":" + (hosts.isEmpty() ? "" : "//" + String.join(",", hosts)) + path;
+        return scheme + ":" + (hosts.isEmpty() ? "" : "//" + String.join(",", hosts)) + Secrets.maskValue(path);
     }
 
     /** Fills in settings. Not thread-safe. */
@@ -386,7 +403,9 @@ public final class ProviderSettings {
             try {
                 return parser.apply(text);
             } catch (IllegalArgumentException | DateTimeException e) {
-                throw new IllegalArgumentException("setting '" + name + "' is '" + text + "'; needed: " + form, e);
+                String shown = Secrets.maskValue(text); // the next setting is part of the text if its '&' is missing
+                throw new IllegalArgumentException(
+                        "setting '" + name + "' is '" + shown + "'; needed: " + form, shown.equals(text) ? e : null);
             }
         }
     }

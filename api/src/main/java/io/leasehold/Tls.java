@@ -1,29 +1,18 @@
 package io.leasehold;
 
 import io.leasehold.ProviderSettings.Setting;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.KeyStoreBuilderParameters;
@@ -32,7 +21,6 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,9 +51,7 @@ public record Tls(SSLContext context, Optional<KeyManager> keyManager) {
 
     /** {@code tls-key}: the proof of {@link #CERT}. */
     public static final Setting<String> KEY = Setting.text(
-            "tls-key",
-            "",
-            "A PEM file with the private key of tls-cert, in PKCS #8 form and not encrypted; may be the same file.");
+            "tls-key", "", "A PEM file with the private key of tls-cert, not encrypted; may be the same file.");
 
     /** {@code tls-verify}: how strictly the server is checked. */
     public static final Setting<Verify> VERIFY = Setting.choice(
@@ -74,7 +60,6 @@ public record Tls(SSLContext context, Optional<KeyManager> keyManager) {
             "What is checked of the server: its certificate and host name (full), the certificate (ca), or nothing (none).");
 
     private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
-    private static final Pattern PEM = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
     private static final char[] NO_PASSWORD = new char[0];
 
     /** Whether connections use TLS. */
@@ -155,16 +140,11 @@ public record Tls(SSLContext context, Optional<KeyManager> keyManager) {
     }
 
     private static KeyStore identity(ProviderSettings settings) throws IOException, GeneralSecurityException {
-        Certificate[] chain = certificates(CERT, settings.get(CERT)).toArray(Certificate[]::new);
-        byte[] key = sections(KEY, settings.get(KEY), "PRIVATE KEY").get(0);
-        String algorithm = chain[0].getPublicKey().getAlgorithm();
+        List<Certificate> chain = read(CERT, settings.get(CERT), Pem::certificates);
+        PrivateKey key =
+                read(KEY, settings.get(KEY), pem -> pem.privateKey(chain.get(0).getPublicKey()));
         KeyStore store = emptyStore();
-        try {
-            PrivateKey secret = KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(key));
-            store.setKeyEntry("identity", secret, NO_PASSWORD, chain);
-        } catch (InvalidKeySpecException e) {
-            throw unusable(KEY, settings.get(KEY), "the " + algorithm + " key of 'tls-cert'", e);
-        }
+        store.setKeyEntry("identity", key, NO_PASSWORD, chain.toArray(Certificate[]::new));
         return store;
     }
 
@@ -174,39 +154,22 @@ public record Tls(SSLContext context, Optional<KeyManager> keyManager) {
         return store;
     }
 
-    private static List<Certificate> certificates(Setting<String> setting, String file)
-            throws GeneralSecurityException {
-        List<Certificate> certificates = new ArrayList<>();
-        for (byte[] der : sections(setting, file, "CERTIFICATE")) {
-            certificates.add(
-                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der)));
-        }
-        return certificates;
+    private interface Part<T> {
+        T of(Pem pem) throws IOException;
     }
 
-    /** The content of each part of a PEM file that has this label; at least one. */
-    private static List<byte[]> sections(Setting<String> setting, String file, String label) {
-        List<byte[]> found = new ArrayList<>();
+    private static <T> T read(Setting<String> setting, String file, Part<T> part) {
+        if (file.contains("-----BEGIN ")) {
+            throw new IllegalArgumentException(
+                    "setting '" + setting.name() + "' is the content of a PEM file; needed: the name of the file");
+        }
         try {
-            Matcher section = PEM.matcher(Files.readString(Path.of(file), StandardCharsets.ISO_8859_1));
-            while (section.find()) {
-                if (section.group(1).equals(label)) {
-                    found.add(Base64.getMimeDecoder().decode(section.group(2)));
-                }
-            }
-        } catch (IOException | IllegalArgumentException e) {
-            throw unusable(setting, file, "a PEM file", e);
+            return part.of(Pem.read(Path.of(file)));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(
+                    "setting '" + setting.name() + "' is '" + file + "', which cannot be read: " + TextFile.reason(e),
+                    e);
         }
-        if (found.isEmpty()) {
-            throw unusable(setting, file, "a PEM file with 'BEGIN " + label + "'", null);
-        }
-        return found;
-    }
-
-    private static IllegalArgumentException unusable(
-            Setting<String> setting, String file, String needed, @Nullable Exception cause) {
-        return new IllegalArgumentException(
-                "setting '" + setting.name() + "' is '" + file + "', which cannot be read; needed: " + needed, cause);
     }
 
     /** Reads something from files each time that it is asked for; what was read last counts while they cannot be read. */
@@ -248,7 +211,7 @@ public record Tls(SSLContext context, Optional<KeyManager> keyManager) {
             KeyStore authorities = null;
             if (!file.isEmpty()) {
                 authorities = emptyStore();
-                for (Certificate authority : certificates(CA, file)) {
+                for (Certificate authority : read(CA, file, Pem::certificates)) {
                     authorities.setCertificateEntry("authority-" + authorities.size(), authority);
                 }
             }

@@ -31,6 +31,15 @@ public interface WriteLeaseProviderFactory {
     String scheme();
 
     /**
+     * Further schemes that it serves, unless another factory has one of them as its {@link #scheme()}. {@link #create} gets the scheme as it was written.
+     *
+     * @return in lower case, such as {@code zk}
+     */
+    default Set<String> aliases() {
+        return Set.of();
+    }
+
+    /**
      * One sentence for people who choose a provider.
      *
      * @return what it runs over and where it fits
@@ -80,11 +89,15 @@ public interface WriteLeaseProviderFactory {
         List<WriteLeaseProviderFactory> serving =
                 all.stream().filter(factory -> factory.scheme().equals(scheme)).toList();
         if (serving.isEmpty()) {
+            serving = all.stream()
+                    .filter(factory -> factory.aliases().contains(scheme))
+                    .toList();
+        }
+        if (serving.isEmpty()) {
             TreeSet<String> known =
                     all.stream().map(WriteLeaseProviderFactory::scheme).collect(Collectors.toCollection(TreeSet::new));
             throw new IllegalArgumentException("no provider on the class path serves '" + scheme + ":'; it has "
-                    + (known.isEmpty() ? "none" : String.join(", ", known)) + ": add the artifact leasehold-provider-"
-                    + scheme + " or correct the scheme"
+                    + (known.isEmpty() ? "none" : String.join(", ", known)) + ": " + advice(scheme)
                     + (failures.isEmpty() ? "" : "; could not be loaded: " + String.join("; ", failures)));
         }
         if (serving.size() > 1) {
@@ -96,6 +109,24 @@ public interface WriteLeaseProviderFactory {
                     "several providers on the class path serve '" + scheme + ":': " + names + "; remove all but one");
         }
         return serving.get(0);
+    }
+
+    private static String advice(String scheme) {
+        String artifact = switch (scheme.replaceFirst("-(sentinel|cluster)$", "")) {
+            case "file", "local" -> "provider-local";
+            case "jdbc", "postgres", "postgresql", "mysql", "mariadb" -> "provider-jdbc";
+            case "redis", "rediss", "valkey", "valkeys" -> "provider-redis";
+            case "zookeeper", "zk" -> "provider-zookeeper";
+            case "etcd", "dynamodb", "s3", "raft" -> "provider-" + scheme;
+            case "raft-member" -> scheme;
+            default -> "";
+        };
+        if (!artifact.isEmpty()) {
+            return "add the artifact leasehold-" + artifact + " or correct the scheme";
+        }
+        return scheme.matches("https?")
+                ? "the scheme names the kind of server, as in etcd://host:2379?tls=on"
+                : "correct the scheme, or add the artifact of its provider";
     }
 
     /**

@@ -29,13 +29,10 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
+import io.leasehold.TextFile;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.RecordComponent;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,6 +40,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
@@ -193,13 +191,13 @@ final class HistoryFile {
 
         private final Path file;
         private final Errors errors;
-        private final InputStream in;
+        private final TextFile text;
         private long number;
 
         Reader(Path file, Errors errors) throws IOException {
             this.errors = errors;
             this.file = file;
-            this.in = new BufferedInputStream(Files.newInputStream(file), 1 << 16);
+            this.text = TextFile.open(file, MAX_LINE_BYTES);
         }
 
         /** Reads the first line. */
@@ -295,18 +293,17 @@ final class HistoryFile {
 
         /** The next line, or null at the end of the file. */
         private @Nullable ObjectNode next() throws IOException {
-            number++;
-            ByteArrayOutputStream line = new ByteArrayOutputStream(256);
-            for (int next = in.read(); next >= 0; next = in.read()) {
-                if (next == '\n') {
-                    return object(line.toString(StandardCharsets.UTF_8));
+            try {
+                Optional<String> line = text.nextLine().filter(unused -> !text.endedWithinLine());
+                number = Math.max(1, text.lineNumber());
+                return line.map(this::object).orElse(null);
+            } catch (TextFile.MalformedException e) {
+                number = text.lineNumber();
+                if (text.endedWithinLine()) {
+                    return null;
                 }
-                line.write(next);
-                if (line.size() > MAX_LINE_BYTES) {
-                    throw invalid("line", "found a longer one, expected at most " + MAX_LINE_BYTES + " bytes");
-                }
+                throw invalid("line", "found that " + e.getMessage());
             }
-            return null;
         }
 
         private ObjectNode object(String line) {
@@ -326,7 +323,7 @@ final class HistoryFile {
 
         @Override
         public void close() throws IOException {
-            in.close();
+            text.close();
         }
     }
 }

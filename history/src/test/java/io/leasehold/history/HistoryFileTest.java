@@ -15,6 +15,8 @@ import io.leasehold.history.LeaseHistory.Event;
 import io.leasehold.history.LeaseHistory.HistoryFormatException;
 import io.leasehold.testing.ManualClock;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -91,6 +93,17 @@ class HistoryFileTest {
     }
 
     @Test
+    void aFileThatAnEditorHasSavedHasTheSameEvents() throws IOException {
+        Path file = file("a", "boot", 0, acquired(0, 1, A, 10));
+        List<Event> events = LeaseHistory.read(List.of(file)).events();
+        String saved = "\uFEFF" + Files.readString(file).replace("\n", "\r\n\r\n");
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+            Files.writeString(file, saved, charset);
+            assertThat(LeaseHistory.read(List.of(file)).events()).isEqualTo(events);
+        }
+    }
+
+    @Test
     void aTornLastLineIsLeftOutAndTheSourceCountsAsCutOff() throws IOException {
         Path file = file("a", "boot", 0, acquired(0, 1, A, 10));
         Files.writeString(file, "{\"seq\":3,\"at\":5,\"proc", StandardOpenOption.APPEND);
@@ -117,7 +130,6 @@ class HistoryFileTest {
         assertRefused(2, "line", "[1]");
         assertRefused(2, "line", "{\"seq\":1,\"seq\":1}");
         assertRefused(2, "line", "{\"seq\":1} {}");
-        assertRefused(2, "line", "");
         assertRefused(2, "seq", "{\"at\":1}");
         assertRefused(2, "seq", line(2, new Entry.Remark("x")));
         String good = line(1, new Entry.AcquireCalled(KEY, lease(1), 3));

@@ -1,6 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.ProviderSettings;
+import io.leasehold.Secrets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -72,6 +73,10 @@ final class DriverUrl implements Connections.Source {
      * @param others all other settings, decoded
      */
     static Connections.Source of(ProviderSettings settings, Set<String> own, Map<String, String> others) {
+        if (DatabaseUri.DRIVERS.containsKey(settings.scheme())) {
+            Reading translated = DatabaseUri.reading(settings, others);
+            return new DriverUrl(Secrets.maskValue(translated.url()), translated.url(), List.of(translated));
+        }
         Reading decoded = new Reading("jdbc:" + settings.path(), others);
         if (decoded.url()
                 .matches("(?s)jdbc:(postgresql|mariadb):.*//[^/]*@.*")) { // these drivers would log the password
@@ -153,15 +158,18 @@ final class DriverUrl implements Connections.Source {
             }
             return MySqlByMariaDbDriver.connect(reading);
         } catch (SQLException e) {
-            String rest = reading.url().replaceFirst("jdbc:\\w+:", "");
-            String message = String.valueOf(e.getMessage());
-            if (shown.endsWith(rest) || !message.contains(rest)) {
-                throw e;
-            }
-            // without its cause, which may quote the password as well
-            throw new SQLException(
-                    message.replace(rest, shown.replaceFirst("jdbc:\\w+:", "")), e.getSQLState(), e.getErrorCode());
+            throw withoutSecrets(e, reading);
         }
+    }
+
+    /** Drivers quote the URL, and servers quote a name or a value that has swallowed the password behind it. */
+    private SQLException withoutSecrets(SQLException e, Reading reading) {
+        String rest = reading.url().replaceFirst("jdbc:\\w+:", "");
+        String message = String.valueOf(e.getMessage());
+        String masked = Secrets.maskMessage(
+                shown.endsWith(rest) ? message : message.replace(rest, shown.replaceFirst("jdbc:\\w+:", "")));
+        // without its cause, which may quote the password as well
+        return masked.equals(message) ? e : new SQLException(masked, e.getSQLState(), e.getErrorCode());
     }
 
     private static boolean hasDriver(String url) {

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Leases in a SQL database: {@code jdbc:postgresql://host/database?user=app&password=secret}. This is the driver's own URL. The driver gets it as
- * it is, without the provider's settings.
+ * it is, without the provider's settings. {@code postgres://app:secret@host/database} and its like are translated.
  */
 public final class JdbcProviderFactory implements WriteLeaseProviderFactory {
 
@@ -37,6 +37,11 @@ public final class JdbcProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
+    public Set<String> aliases() {
+        return DatabaseUri.DRIVERS.keySet();
+    }
+
+    @Override
     public String description() {
         return "A table in PostgreSQL, MariaDB, MySQL or H2.";
     }
@@ -59,7 +64,9 @@ public final class JdbcProviderFactory implements WriteLeaseProviderFactory {
     JdbcLeases leases(ProviderSettings settings) {
         Connections.Source url =
                 DriverUrl.of(settings, Set.of(TABLE.name(), SERVER_CLOCK.name()), settings.others(settings()));
-        long servers = 1 + settings.path().chars().filter(c -> c == ',').count();
+        long servers = Math.max(
+                settings.hosts().size(),
+                1 + settings.path().chars().filter(c -> c == ',').count());
         JdbcLeases leases = JdbcLeases.at(url, servers).table(settings.get(TABLE));
         return settings.get(SERVER_CLOCK) == ServerClock.IGNORED ? leases.ignoreServerClock() : leases;
     }

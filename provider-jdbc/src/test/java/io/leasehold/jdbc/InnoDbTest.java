@@ -209,6 +209,14 @@ class InnoDbTest {
     }
 
     @Test
+    void theUriOfTheShellNamesTheSameLeases() throws Exception {
+        start();
+        String url = asUser("p@ss", "select, insert, update, delete");
+        assertThat(grant(url + "p%40ss"))
+                .isLessThan(grant(product + "://app:p%40ss@127.0.0.1:" + server.port() + "/leases"));
+    }
+
+    @Test
     void theLongestHostNameFits() {
         start();
         String longest = Database.MYSQL.server.replace("@@hostname", "'\u00e4" + "h".repeat(254) + "'");

@@ -199,4 +199,17 @@ class PostgresSetUpsTest {
             assertThat(leases.tryAcquire("nightly")).isPresent();
         }
     }
+
+    @Test
+    void theUriOfPsqlNamesTheSameLeases() throws Exception {
+        String url = start();
+        String uri =
+                url.replace("jdbc:postgresql://", "postgres://leases@").replace("user=leases", "application_name=jobs");
+        try (LeaseClient byUrl = LeaseClient.open(url);
+                LeaseClient byUri = LeaseClient.open(uri)) {
+            assertThat(grant(byUrl)).isLessThan(grant(byUri));
+            assertThat(server.run("select count(*) from pg_stat_activity where application_name = 'jobs'"))
+                    .isNotEqualTo("0");
+        }
+    }
 }

@@ -14,6 +14,7 @@ import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.RecordStoreProvider.Observations;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,7 +159,23 @@ public final class FileProviderFactory implements WriteLeaseProviderFactory {
             throw new IllegalArgumentException("'" + settings
                     + "' is not the absolute path of a directory; it needs the form file:///var/lib/app/leases");
         }
-        return Path.of(text);
+        Path path = Path.of(text);
+        requireNoTwin(path);
+        return path;
+    }
+
+    /** Earlier builds took a space or a line end behind a URI for a part of the name. A new directory beside theirs would restart the tokens. */
+    private static void requireNoTwin(Path path) {
+        for (Path part = path; part != null && !Files.exists(part); part = part.getParent()) {
+            for (String end : List.of("\r", " ", "\n", "\r\n")) {
+                File twin = new File(part + end, part.relativize(path).toString());
+                if (twin.isDirectory()) {
+                    throw new IllegalArgumentException(
+                            "directory " + part + " does not exist, but one with a space or a"
+                                    + " line end behind that name does, and its tokens would start again; stop its users and rename it");
+                }
+            }
+        }
     }
 
     private LeaseDirectory directory(Path path, FileSystems allowed, BiConsumer<Capability, String> missing) {

@@ -199,4 +199,16 @@ class FileProviderFactoryTest {
                 .extracting(Thread::getName)
                 .noneMatch(name -> name.startsWith("leasehold-file-watch")));
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\r", " ", "\n"})
+    void whatFollowsAUriNeitherNamesAnotherDirectoryNorHidesAnOldOne(String end) throws IOException {
+        create(new FileProviderFactory(), "file://" + parent + "/new" + end).close();
+        assertThat(parent.toFile().list()).containsExactly("new");
+
+        Files.createDirectories(parent.resolve("old" + end + "/leases"));
+        assertThatThrownBy(() -> create(new FileProviderFactory(), "file://" + parent + "/old/leases"))
+                .hasMessageContaining("its tokens would start again");
+        assertThat(parent.resolve("old")).doesNotExist();
+    }
 }

@@ -10,6 +10,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.TextFile;
 import io.leasehold.Tls;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -20,7 +21,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -55,9 +55,13 @@ public final class Access {
 
     private static String secret(String file) {
         try {
-            return file.isEmpty() ? "" : Files.readString(Path.of(file)).strip();
+            String secret = file.isEmpty() ? "" : TextFile.read(Path.of(file)).strip();
+            if (!secret.matches("[ -~]*")) { // gRPC would log it
+                throw new IOException("it has several lines or other characters than ASCII; needed: only the secret");
+            }
+            return secret;
         } catch (IOException e) {
-            throw new UncheckedIOException("the secret cannot be read from " + file, e);
+            throw new UncheckedIOException("the secret cannot be read from " + file + ": " + TextFile.reason(e), e);
         }
     }
 

@@ -143,6 +143,11 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
+    public final Set<String> aliases() {
+        return Set.of(scheme.replace("redis", "valkey"));
+    }
+
+    @Override
     public final String description() {
         return description;
     }

@@ -4,10 +4,14 @@ import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.TextFile;
 import io.leasehold.Tls;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -60,6 +64,11 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
     @Override
     public String scheme() {
         return "zookeeper";
+    }
+
+    @Override
+    public Set<String> aliases() {
+        return Set.of("zk");
     }
 
     @Override
@@ -156,11 +165,28 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
             throw new IllegalArgumentException("'tls-cert' is '" + given.get(Tls.CERT) + "' and 'tls-key' is '"
                     + given.get(Tls.KEY) + "'; ZooKeeper's client needs one file with certificate and key for both");
         }
+        requireReadableByClient(Tls.CA, given.get(Tls.CA), "CERTIFICATE");
+        requireReadableByClient(Tls.KEY, given.get(Tls.KEY), "PRIVATE KEY");
         configuration.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
         configuration.setProperty(
                 ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
         setPem(configuration, "zookeeper.ssl.trustStore", given.get(Tls.CA));
         setPem(configuration, "zookeeper.ssl.keyStore", given.get(Tls.CERT));
+    }
+
+    /** The client reads fewer forms than {@link Tls}, and would only log why it never connects. */
+    private static void requireReadableByClient(Setting<String> setting, String file, String label) {
+        String problem = "setting '" + setting.name() + "' is '" + file + "', which ZooKeeper's client cannot read";
+        try {
+            if (!file.isEmpty()
+                    && !Files.readString(Path.of(file), StandardCharsets.ISO_8859_1)
+                            .contains("BEGIN " + label)) {
+                throw new IllegalArgumentException(problem + "; needed: an ASCII file with 'BEGIN " + label
+                        + "'. 'openssl pkey' converts a key to that form");
+            }
+        } catch (IOException e) {
+            throw new IllegalArgumentException(problem + ": " + TextFile.reason(e), e);
+        }
     }
 
     private static void setPem(ZKClientConfig configuration, String store, String file) {

@@ -10,6 +10,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.Certificates;
 import io.leasehold.tck.ChosenMessage;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.ServerProcess;
@@ -172,6 +173,7 @@ class StartUpTest {
         "zookeeper://h/a//b, is no path",
         "zookeeper://h?session-timeout=soon, session-timeout",
         "zookeeper://h?acl=mine, acl",
+        "zk://h?acl=mine, setting 'acl'",
         "zookeeper://h?retries=3, no setting 'retries'",
         "zookeeper://h?sasl=NoSuchSection, JAAS",
         "zookeeper://h?tls=on&tls-ca=/no/such/file.pem, tls-ca"
@@ -180,6 +182,15 @@ class StartUpTest {
         assertThatThrownBy(() -> open(uri))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(named);
+    }
+
+    @Test
+    void r13_2_aFileThatOnlyOtherProvidersCanReadIsNamedBeforeAnyTraffic(@TempDir Path directory) throws Exception {
+        Path authority = Certificates.in(directory).authority();
+        Files.writeString(authority, Files.readString(authority), StandardCharsets.UTF_16);
+        assertThatThrownBy(() -> open("zookeeper://127.0.0.1:1?tls=on&tls-ca=" + authority))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("which ZooKeeper's client cannot read");
     }
 
     /** One of three members, whose majority is away: it answers reads, to clients that ask for no more. */

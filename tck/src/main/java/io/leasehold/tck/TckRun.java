@@ -185,7 +185,8 @@ public final class TckRun {
         public Optional<RecordStore> store(ProviderContext context) throws Exception {
             for (WriteLeaseProviderFactory factory : WriteLeaseProviderFactory.installed()) {
                 if (factory instanceof RecordStoreFactory stores
-                        && factory.scheme().equals(settings.scheme())) {
+                        && (factory.scheme().equals(settings.scheme())
+                                || factory.aliases().contains(settings.scheme()))) {
                     return Optional.of(stores.connect(settings));
                 }
             }

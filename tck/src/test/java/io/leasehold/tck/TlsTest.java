@@ -168,12 +168,12 @@ class TlsTest {
     }
 
     @Test
-    void anEncryptedOrOlderKeyIsRefusedWithTheFormNeeded() throws IOException {
+    void aDamagedKeyIsRefusedByName() throws IOException {
         Path key = Files.writeString(
                 directory.resolve("old.key"), "-----BEGIN RSA PRIVATE KEY-----\nMIIB\n-----END RSA PRIVATE KEY-----\n");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Tls.of(ProviderSettings.parse("x:?tls=on&tls-cert=" + client + "&tls-key=" + key)))
                 .withMessageContaining("'tls-key' is '" + key + "'")
-                .withMessageContaining("BEGIN PRIVATE KEY");
+                .withMessageContaining("'BEGIN RSA PRIVATE KEY' is damaged, or is not the EC key of the certificate");
     }
 }

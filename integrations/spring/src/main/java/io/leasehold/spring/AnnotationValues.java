@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.Durations;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,10 +35,24 @@ record AnnotationValues(ConfigurableBeanFactory beans) {
 
     Optional<Duration> duration(String name, String text) {
         Optional<Duration> duration =
-                Optional.of(text(text)).filter(value -> !value.isEmpty()).map(DurationFormatterUtils::detectAndParse);
+                Optional.of(text(text)).filter(value -> !value.isBlank()).map(AnnotationValues::parse);
         if (duration.filter(Duration::isNegative).isPresent()) {
             throw new IllegalArgumentException(name + " is '" + text + "'; the minimum is 0");
         }
         return duration;
+    }
+
+    /** Spring's own forms count too, such as a bare number of milliseconds. */
+    private static Duration parse(String text) {
+        try {
+            return Durations.parse(text);
+        } catch (IllegalArgumentException ours) {
+            try {
+                return DurationFormatterUtils.detectAndParse(text.strip());
+            } catch (IllegalArgumentException springs) {
+                ours.addSuppressed(springs);
+                throw ours;
+            }
+        }
     }
 }

@@ -7,11 +7,8 @@ import io.leasehold.Tls;
 import io.leasehold.raft.Access;
 import io.leasehold.raft.RaftGroup;
 import io.leasehold.raft.RaftMember;
-import java.io.IOException;
-import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +19,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -221,16 +217,16 @@ public final class RaftNodeConfig {
 
     /** Reads names and values from a file, or throws an {@link UncheckedIOException} with this message. */
     static Map<String, String> read(Path file, String failure) {
-        Properties properties = new Properties();
-        try (Reader reader = Files.newBufferedReader(file)) {
-            properties.load(reader);
-        } catch (IOException e) {
-            throw new UncheckedIOException(failure, e);
-        }
+        SettingsFile settings = SettingsFile.read(file, failure);
         Map<String, String> values = new LinkedHashMap<>();
-        properties
-                .stringPropertyNames()
-                .forEach(name -> values.put(name, properties.getProperty(name).strip()));
+        settings.values().forEach((name, value) -> {
+            if (ALL.stream().noneMatch(known -> known.name().equals(name)) && !settings.isPlainName(name)) {
+                throw new IllegalArgumentException(
+                        "file " + file + " has a line that is no setting; each line needs the form name=value");
+            }
+            // members compare the name of their group with the one that they have stored
+            values.put(name, name.equals(GROUP.name()) ? value : SettingsFile.bare(value));
+        });
         return values;
     }
 

@@ -132,24 +132,33 @@ enum Role {
     /** The file is read for each request, so new secrets need no restart. */
     private static Role ofSecret(Path file, @Nullable String authorization) {
         byte[] shown = String.valueOf(authorization).getBytes(StandardCharsets.UTF_8);
-        return read(file).entrySet().stream()
-                // takes as long whatever the first difference is
-                .filter(role -> MessageDigest.isEqual(
-                        shown, (Access.BEARER + role.getValue()).getBytes(StandardCharsets.UTF_8)))
+        Map<String, String> known = read(file);
+        return known.entrySet().stream()
+                .filter(role ->
+                        isShown(role.getValue(), shown) || isShown(SettingsFile.unquoted(role.getValue()), shown))
                 .map(Map.Entry::getKey)
                 .findFirst()
                 .flatMap(Role::of)
-                .orElseThrow(() -> new IllegalArgumentException("the caller shows no secret that this member knows"));
+                .orElseThrow(() -> new IllegalArgumentException("the caller shows no secret that this member knows"
+                        + (known.values().stream().anyMatch(secret -> isShown(SettingsFile.bare(secret), shown))
+                                ? "; in the secrets file, a comment behind a secret is part of the secret"
+                                : "")));
+    }
+
+    /** Takes as long whatever the first difference is. */
+    private static boolean isShown(String secret, byte[] shown) {
+        return MessageDigest.isEqual(shown, (Access.BEARER + secret).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Reads the secrets of all roles. */
     static Map<String, String> read(Path file) {
-        Map<String, String> known = RaftNodeConfig.read(file, "the secrets cannot be read from " + file);
+        SettingsFile secrets = SettingsFile.read(file, "the secrets cannot be read from " + file);
+        Map<String, String> known = secrets.values();
         known.forEach((role, secret) -> {
             if (of(role).isEmpty() || secret.isEmpty()) {
-                throw new IllegalArgumentException(
-                        "file " + file + " has a line '" + role
-                                + "'; each line needs the form role=secret, with the roles reader, client, operator and member");
+                String line = of(role).isPresent() || secrets.isPlainName(role) ? "'" + role + "'" : "without a role";
+                throw new IllegalArgumentException("file " + file + " has a line " + line
+                        + "; each line needs the form role=secret, with the roles reader, client, operator and member");
             }
         });
         return known;

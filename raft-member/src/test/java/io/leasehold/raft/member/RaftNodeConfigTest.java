@@ -85,4 +85,26 @@ class RaftNodeConfigTest {
                         .filter(name -> !readme.contains(name)))
                 .isEmpty();
     }
+
+    @Test
+    void quotesAndCommentsAreNoPartOfAValueUnlessDataHaveThatName(@TempDir Path directory) throws IOException {
+        Path used = Files.createDirectory(directory.resolve("data #1"));
+        Path file = Files.writeString(
+                directory.resolve("conf"),
+                "\uFEFFid='n1'\r\nlisten=h:1 # here\r\n\r\ntls-ca=\"/a #b\" # c\r\ngroup=\"g\"\r\ndirectory="
+                        + used.toString().replace("\\", "\\\\"));
+
+        assertThat(RaftNodeConfig.read(file, "unreadable"))
+                .isEqualTo(Map.of(
+                        "id",
+                        "n1",
+                        "listen",
+                        "h:1",
+                        "tls-ca",
+                        "/a #b",
+                        "group",
+                        "\"g\"",
+                        "directory",
+                        used.toString()));
+    }
 }

@@ -155,4 +155,30 @@ class RoleTest {
                 .isThrownBy(() -> start(Map.of("secrets-file", wrong.toString())))
                 .withMessageContaining("has a line 'admin'");
     }
+
+    @Test
+    void secretsAreReadAsEditorsSaveThem() throws Exception {
+        Path secrets = write("secrets", "\uFEFFclient=\"c\"\r\n\r\noperator=o # Ann\r\nmember=m\r\n");
+        try (RaftLeaseNode node = start(Map.of("secrets-file", secrets.toString()))) {
+            acquire("?secret-file=" + write("bare", "\uFEFFc\r\n\r\n"));
+            acquire("?secret-file=" + write("quoted", "\"c\""));
+            refused("?secret-file=" + write("o", "o"), "a comment behind a secret is part of the secret");
+            assertThat(node.isLeader()).isTrue();
+        }
+    }
+
+    @Test
+    void aClientsSecretInPlaceOfAnotherFileIsNotShown() throws Exception {
+        for (String secret : List.of("hunter2", "hunter==", "hunter horse staple", "hunter:2")) {
+            Path file = write("secret", secret + "\n");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> Role.read(file))
+                    .withMessageContaining("has a line without a role")
+                    .withMessageNotContaining("hunter");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> RaftNodeConfig.fromFile(file))
+                    .withMessageContaining("has a line that is no setting")
+                    .withMessageNotContaining("hunter");
+        }
+    }
 }

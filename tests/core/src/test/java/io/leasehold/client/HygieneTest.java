@@ -126,7 +126,9 @@ class HygieneTest {
         assertThatThrownBy(() -> LeaseClient.open("nonsense://somewhere"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("nonsense")
-                .hasMessageContaining("leasehold-provider-nonsense");
+                .hasMessageContaining("correct the scheme, or add the artifact of its provider");
+        assertThatThrownBy(() -> LeaseClient.open("zk://127.0.0.1:1"))
+                .hasMessageContaining("add the artifact leasehold-provider-zookeeper");
         assertThatThrownBy(() -> LeaseClient.builder().open()).isInstanceOf(IllegalStateException.class);
         Awaitility.await().until(() -> before.containsAll(engineThreads()));
     }

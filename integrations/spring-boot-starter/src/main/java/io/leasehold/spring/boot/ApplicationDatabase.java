@@ -33,6 +33,14 @@ final class ApplicationDatabase {
                 .anyMatch(factory -> factory.scheme().equals("jdbc"));
     }
 
+    /** Whether a URI names a SQL database. */
+    static boolean isDatabase(String uri) {
+        String scheme = ProviderSettings.parse(uri).scheme();
+        return WriteLeaseProviderFactory.installed().stream()
+                .filter(factory -> factory.scheme().equals("jdbc"))
+                .anyMatch(factory -> scheme.equals("jdbc") || factory.aliases().contains(scheme));
+    }
+
     /** Empty if the application names no database. */
     Optional<ProviderSettings.Builder> settings() {
         return text("url", "jdbcUrl", "url", "URL").map(url -> {

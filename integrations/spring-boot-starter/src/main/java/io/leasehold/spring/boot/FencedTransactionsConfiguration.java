@@ -4,7 +4,6 @@ import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.spring.FencedTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +12,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
@@ -30,9 +28,8 @@ class FencedTransactionsConfiguration {
     @Bean
     static FencedTransactions fencedTransactions(ObjectProvider<Telemetry> telemetry, Environment environment) {
         FencedTransactions fenced = new FencedTransactions(key -> telemetry.forEach(listener -> listener.refused(key)));
-        Binder.get(environment)
-                .bind("leasehold.gate-timeout", Duration.class)
-                .ifBound(fenced::setTimeout); // no bean may exist so early
+        DurationBinding.read(environment, "leasehold.gate-timeout")
+                .ifPresent(fenced::setTimeout); // no bean may exist so early
         return fenced;
     }
 

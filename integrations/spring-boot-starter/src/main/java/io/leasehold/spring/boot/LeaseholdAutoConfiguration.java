@@ -20,8 +20,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
@@ -56,10 +56,14 @@ public class LeaseholdAutoConfiguration {
     static LeasedPostProcessor leasedPostProcessor(
             ObjectProvider<LeaseClient> client, ObjectProvider<LeaseSpecs> specs, Environment environment) {
         LeasedPostProcessor leased = new LeasedPostProcessor(client, specs);
-        Binder.get(environment)
-                .bind("leasehold.at-most-for", Duration.class)
-                .ifBound(leased::setAtMostFor); // no bean may exist so early
+        DurationBinding.read(environment, "leasehold.at-most-for")
+                .ifPresent(leased::setAtMostFor); // no bean may exist so early
         return leased;
+    }
+
+    @Bean
+    static ConfigurationPropertiesBindHandlerAdvisor leaseholdDurations() {
+        return DurationBinding::new;
     }
 
     @Bean
@@ -94,7 +98,7 @@ public class LeaseholdAutoConfiguration {
         } else {
             builder.provider(own);
         }
-        if (own != null || properties.uri() == null || properties.uri().startsWith("jdbc:")) {
+        if (own != null || properties.uri() == null || ApplicationDatabase.isDatabase(properties.uri())) {
             Migrations.runFirst(beans);
         }
         closeAfterJobs(beans);

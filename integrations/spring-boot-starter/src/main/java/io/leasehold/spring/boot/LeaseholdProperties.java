@@ -50,6 +50,15 @@ public record LeaseholdProperties(
     public record KeyProperties(
             @Nullable Duration ttl, @Nullable Duration minimumHold) {}
 
+    /** Leaves out the URI and the values of the settings, which may have a password. */
+    @Override
+    public String toString() {
+        return "LeaseholdProperties[settings=" + settings.keySet() + ", ssl=" + ssl + ", ttl=" + ttl + ", holder="
+                + holder
+                + ", require=" + require + ", retention=" + retention + ", fencedTransactions=" + fencedTransactions
+                + ", leases=" + leases + "]";
+    }
+
     LeaseSpec spec(String key) {
         LeaseSpec spec = LeaseSpec.of(key).ttl(ttl);
         KeyProperties own = leases.get(key);

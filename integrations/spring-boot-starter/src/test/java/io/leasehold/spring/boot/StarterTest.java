@@ -98,6 +98,33 @@ class StarterTest {
     }
 
     @Test
+    void propertiesTakeTheDurationsOfTheCommandAndThoseOfSpring() {
+        application
+                .withPropertyValues(
+                        uri,
+                        "long=1h30m",
+                        "leasehold.ttl=${long}",
+                        "leasehold.at-most-for=1.5h",
+                        "leasehold.settings.unused=hunter2",
+                        "leasehold.leases.report.ttl=1d12h",
+                        "leasehold.leases.report.minimum-hold=500")
+                .withBean(LeaseClient.class, () -> LeaseClient.open("local:durations"))
+                .run(context -> {
+                    LeaseholdProperties properties = context.getBean(LeaseholdProperties.class);
+                    assertThat(properties.ttl()).isEqualTo(Duration.ofMinutes(90));
+                    assertThat(context.getBean(LeaseholdLimits.class).atMostFor())
+                            .isEqualTo(Duration.ofMinutes(90));
+                    assertThat(properties.leases())
+                            .containsValue(new LeaseholdProperties.KeyProperties(
+                                    Duration.ofHours(36), Duration.ofMillis(500)));
+                    assertThat(properties.toString()).doesNotContain("hunter2", "local:");
+                });
+        application
+                .withPropertyValues(uri, "leasehold.ttl=soon")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("'soon' is not a duration"));
+    }
+
+    @Test
     void anApplicationCanBringItsOwnClient() {
         LeaseClient own = LeaseClient.open("local:own");
         application
