@@ -2,6 +2,7 @@ package io.leasehold.cli;
 
 import io.leasehold.Capability;
 import io.leasehold.Durations;
+import io.leasehold.Secrets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Locale;
@@ -24,14 +25,14 @@ final class Arguments {
             if (args[i].contains("\uFFFD")) {
                 throw new IllegalArgumentException(
                         "argument %d ('%s') is not text in the encoding of this locale, %s; LC_ALL=C.UTF-8 allows every valid UTF-8 text"
-                                .formatted(i + 1, args[i], System.getProperty("sun.jnu.encoding")));
+                                .formatted(i + 1, Secrets.maskValue(args[i]), System.getProperty("sun.jnu.encoding")));
             }
         }
     }
 
     /** Reads {@code 250ms}, {@code 15s}, {@code 0} or {@code forever}. May be negative: the command checks its own limits. */
     static Duration duration(String text) {
-        return text.equals("forever") ? FOREVER : Durations.parse(text);
+        return text.strip().equalsIgnoreCase("forever") ? FOREVER : Durations.parse(text);
     }
 
     /** Refuses a duration below the minimum of its option. */
@@ -45,7 +46,7 @@ final class Arguments {
     /** Reads the term of {@code --term}. */
     static long term(String text) {
         try {
-            long term = Long.parseLong(text);
+            long term = Long.parseLong(text.strip());
             if (term >= 1) {
                 return term;
             }

@@ -47,6 +47,7 @@ abstract class ChildProcess implements AutoCloseable {
     static ChildProcess prepare(
             List<String> command, Map<String, String> environment, Duration graceAfterLoss, Console console)
             throws IOException, InterruptedException {
+        warnOfLostVariables(console);
         if (InSession.isPossible()) {
             return new InSession(command, environment, graceAfterLoss);
         }
@@ -55,6 +56,30 @@ abstract class ChildProcess implements AutoCloseable {
                         + " but COMMAND runs on if leasehold itself is killed or stopped",
                 Map.of("warning", "NoSession"));
         return new Plain(command, environment);
+    }
+
+    /** Prepares COMMAND behind {@code gate.sh}, which holds the lock of this file for it. */
+    static ChildProcess behindGate(String lockFile, List<String> command, Console console) {
+        warnOfLostVariables(console);
+        String pid = Long.toString(ProcessHandle.current().pid());
+        boolean hasShell = hasShell();
+        // dash knows no descriptor above 9
+        List<String> line = scriptLine(
+                hasShell ? shell() : List.of("sh"),
+                "gate.sh",
+                lockFile,
+                pid,
+                hasShell ? InheritedDescriptors.redirections() : "");
+        return new Plain(JobEnvironment.ofThisProcess().throughShell(line, command));
+    }
+
+    private static void warnOfLostVariables(Console console) {
+        for (String name : JobEnvironment.ofThisProcess().lost(System.getenv())) {
+            console.tell(
+                    "COMMAND does not get the variable " + name
+                            + ", because it is not text in the encoding of this locale",
+                    Map.of("warning", "VariableLost"));
+        }
     }
 
     /** The id of the session in which COMMAND runs; empty if it has none of its own. */
@@ -109,9 +134,14 @@ abstract class ChildProcess implements AutoCloseable {
         return line;
     }
 
-    /** For {@code session.sh}. dash cannot read with a timeout, and reads files byte by byte. */
+    private static boolean hasShell() {
+        return isProgram("bash") || isProgram("busybox");
+    }
+
+    /** dash cannot read with a timeout, reads files byte by byte, and drops variables whose names it does not like. */
     private static List<String> shell() {
-        return isProgram("bash") ? List.of("bash", "-p") : List.of("busybox", "sh"); // -p ignores $BASH_ENV
+        // -p ignores $BASH_ENV and exported functions; without --norc, bash reads .bashrc if stdin is a socket
+        return isProgram("bash") ? List.of("bash", "--norc", "-p") : List.of("busybox", "sh");
     }
 
     static String script(String name) {
@@ -161,7 +191,7 @@ abstract class ChildProcess implements AutoCloseable {
             return Files.isReadable(Path.of("/proc/uptime"))
                     && Files.isReadable(Path.of("/proc/self/stat"))
                     && Stream.of("setsid", "mkfifo").allMatch(ChildProcess::isProgram)
-                    && Stream.of("bash", "busybox").anyMatch(ChildProcess::isProgram);
+                    && hasShell();
         }
 
         InSession(List<String> command, Map<String, String> environment, Duration graceAfterLoss)
@@ -178,9 +208,9 @@ abstract class ChildProcess implements AutoCloseable {
             try {
                 // for reading too: a channel that only writes would wait for a reader, which may have died
                 this.go = FileChannel.open(fifo, READ, WRITE);
-                List<String> line = scriptLine(List.of("setsid", "sh"), "run.sh", fifo.toString());
-                line.addAll(command);
-                ProcessBuilder builder = new ProcessBuilder(line).inheritIO();
+                List<String> line = new ArrayList<>(List.of("setsid"));
+                line.addAll(scriptLine(shell(), "run.sh", fifo.toString(), InheritedDescriptors.redirections()));
+                ProcessBuilder builder = JobEnvironment.ofThisProcess().throughShell(line, command);
                 builder.environment().putAll(environment);
                 this.process = builder.start();
                 guard.tell(process.pid() + " - -");
@@ -375,8 +405,13 @@ abstract class ChildProcess implements AutoCloseable {
         private @Nullable Process process;
 
         Plain(List<String> command, Map<String, String> environment) {
-            builder = new ProcessBuilder(command).inheritIO();
+            this(new ProcessBuilder(command).inheritIO());
+            JobEnvironment.ofThisProcess().restore(builder);
             builder.environment().putAll(environment);
+        }
+
+        private Plain(ProcessBuilder builder) {
+            this.builder = builder;
         }
 
         @Override

@@ -6,9 +6,13 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.leasehold.LeaseException;
+import io.leasehold.Secrets;
 import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +25,7 @@ import picocli.CommandLine.ParameterException;
 
 /**
  * Prints the results of a command to stdout and its errors to stderr, as text or as JSON. An error is one line, without the
- * credentials that a URI may have.
+ * credentials that a URI may have. Nothing that it is given can steer the terminal. JSON is UTF-8 in every locale.
  */
 final class Console {
 
@@ -34,13 +38,14 @@ final class Console {
             "free", "faint",
             "unused", "faint");
 
-    private static final Pattern CREDENTIALS = Pattern.compile("//\\S*@");
+    private static final String CLEAR_SCREEN = "\033[H\033[2J";
     private static final Pattern CONTROLS = Pattern.compile("\\p{Cntrl}+");
     private static final int PROGRESS_WIDTH = 78;
 
     private final PrintStream out;
     private final PrintStream err;
-    private final boolean jsonErrors;
+    private final List<String> args;
+    private volatile boolean jsonErrors;
 
     /**
      * Prints errors as JSON if the arguments of the command say so. They are searched here because an error may come before they
@@ -49,8 +54,13 @@ final class Console {
     Console(PrintStream out, PrintStream err, String... args) {
         this.out = out;
         this.err = err;
-        this.jsonErrors =
-                Arrays.stream(args).takeWhile(arg -> !arg.equals("--")).anyMatch("--json"::equals);
+        this.args = List.of(args);
+        chooseFormat(this.args);
+    }
+
+    /** Prints errors as JSON if these arguments say so. */
+    void chooseFormat(List<String> ours) {
+        jsonErrors = ours.stream().takeWhile(arg -> !arg.equals("--")).anyMatch("--json"::equals);
     }
 
     /** Whether the program that reads stdout has gone. */
@@ -58,18 +68,24 @@ final class Console {
         return out.checkError();
     }
 
+    /** Prints text, which may have several lines. On a terminal, it may begin with the sequence that clears the screen. */
     void line(String text) {
-        out.println(text);
+        String clear = text.startsWith(CLEAR_SCREEN) && Ansi.AUTO.enabled() ? CLEAR_SCREEN : "";
+        out.println(clear + TerminalText.escapeLines(text.substring(clear.length())));
     }
 
     /** Prints a value as one line of JSON. */
     void json(Object value) {
-        out.println(toJson(value));
+        printJson(out, value);
+    }
+
+    private static void printJson(PrintStream stream, Object value) {
+        stream.writeBytes((toJson(value) + System.lineSeparator()).getBytes(StandardCharsets.UTF_8));
     }
 
     static String toJson(Object value) {
         try {
-            return Json.MAPPER.writeValueAsString(value);
+            return TerminalText.escape(Json.MAPPER.writeValueAsString(value));
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("this has no form in JSON: " + value, e);
         }
@@ -93,15 +109,18 @@ final class Console {
     /** Prints a line for each field: its name and its value. */
     void fields(Map<String, Object> fields) {
         int width = fields.keySet().stream().mapToInt(String::length).max().orElse(0);
-        fields.forEach((name, value) -> out.println(pad(name, width) + "  " + coloured(String.valueOf(value), 0)));
+        fields.forEach((name, value) ->
+                out.println(pad(TerminalText.escape(name), width) + "  " + coloured(String.valueOf(value), 0)));
     }
 
     /** Prints rows in columns. The first row is the heading. */
     void table(List<List<String>> rows) {
         int columns = rows.get(0).size();
         int[] widths = IntStream.range(0, columns)
-                .map(i ->
-                        rows.stream().mapToInt(row -> row.get(i).length()).max().orElse(0))
+                .map(i -> rows.stream()
+                        .mapToInt(row -> TerminalText.escape(row.get(i)).length())
+                        .max()
+                        .orElse(0))
                 .toArray();
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
@@ -113,7 +132,7 @@ final class Console {
     }
 
     private static String coloured(String cell, int width) {
-        String padded = pad(cell, width);
+        String padded = pad(TerminalText.escape(cell), width);
         String colour = COLOURS.get(cell);
         return colour == null ? padded : Ansi.AUTO.string("@|" + colour + " " + padded + "|@");
     }
@@ -126,7 +145,8 @@ final class Console {
     void progress(String text) {
         if (Ansi.AUTO.enabled()) {
             String clearToEnd = "\033[K";
-            err.print("\r" + text.substring(0, Math.min(text.length(), PROGRESS_WIDTH)) + clearToEnd);
+            err.print("\r" + TerminalText.escape(text.substring(0, Math.min(text.length(), PROGRESS_WIDTH)))
+                    + clearToEnd);
             err.flush();
         }
     }
@@ -143,7 +163,9 @@ final class Console {
         int exitCode = ExitCode.of(e);
         tell(message(e), Map.of("error", name, "exitCode", exitCode));
         if (Main.isDebug()) {
-            e.printStackTrace(err);
+            StringWriter trace = new StringWriter();
+            e.printStackTrace(new PrintWriter(trace));
+            err.print(TerminalText.escapeLines(Secrets.maskMessage(withoutSecretArguments(trace.toString()))));
         }
         return exitCode;
     }
@@ -157,7 +179,10 @@ final class Console {
                     + ("; see " + command.getCommandSpec().qualifiedName() + " --help");
         }
         String message = e.getMessage();
-        boolean isForUsers = e instanceof LeaseException || e instanceof IllegalArgumentException;
+        boolean isForUsers = e instanceof LeaseException
+                || e instanceof IllegalArgumentException
+                || (e instanceof UncheckedIOException
+                        && !String.valueOf(e.getCause()).equals(message));
         return isForUsers && message != null ? message : e.toString();
     }
 
@@ -168,18 +193,32 @@ final class Console {
                 : String.valueOf(usage.getMessage());
     }
 
-    /** The message in one line, without what a URI may have before its host. */
+    /** The message in one line, without the credentials that a URI may have. */
     static String withoutCredentials(String message) {
-        return CREDENTIALS.matcher(CONTROLS.matcher(message).replaceAll(" ")).replaceAll("//***@");
+        return TerminalText.escape(
+                CONTROLS.matcher(Secrets.maskMessage(message)).replaceAll(" "));
+    }
+
+    /** Where a message quotes an argument, the end of a password is known even if it has spaces. */
+    private String withoutSecretArguments(String message) {
+        String masked = message;
+        for (String arg : args) {
+            String value = arg.replaceFirst("^--[a-z-]+=", "");
+            for (String quoted :
+                    List.of(value, value.replaceAll("/+", "/").replaceFirst("/$", ""))) { // as a text, and as a path
+                masked = masked.replace(quoted, Secrets.maskValue(quoted));
+            }
+        }
+        return masked;
     }
 
     /** Prints one line to stderr: the message, or a JSON object with the message and the facts. */
     void tell(String message, Map<String, Object> facts) {
-        String line = withoutCredentials(message);
+        String line = withoutCredentials(withoutSecretArguments(message));
         if (jsonErrors) {
             Map<String, Object> all = new LinkedHashMap<>(facts);
             all.put("message", line);
-            err.println(toJson(all));
+            printJson(err, all);
         } else {
             err.println("leasehold: " + line);
         }

@@ -331,10 +331,7 @@ final class ExecCommands {
         private int run(ChildProcess.Signals signals, Fence fence) throws InterruptedException {
             isWaiting.set(false);
             // COMMAND inherits the lock of FILE.command and keeps it if this process is killed
-            String pid = Long.toString(ProcessHandle.current().pid());
-            List<String> line = ChildProcess.scriptLine(List.of("sh"), "gate.sh", file + ".command", pid);
-            line.addAll(command);
-            ChildProcess child = new ChildProcess.Plain(line, Map.of());
+            ChildProcess child = ChildProcess.behindGate(file + ".command", command, console);
             signals.start(() -> child.begin(fence), name -> forward(child, name));
             return child.process().waitFor();
         }

@@ -27,6 +27,7 @@ import picocli.CommandLine.ParameterException;
             "65:a stored record or a file is damaged or not ours; it was left as it is",
             "69:the provider cannot be reached; nothing changed",
             "70:an error in leasehold itself",
+            "73:the output could not be written",
             "74:the provider did not answer; KEY may be taken until its ttl has passed",
             "75:another holder kept KEY until --wait ended; COMMAND was not run",
             "77:the gate has seen a later token, or --term is too low; COMMAND was not run",
@@ -40,6 +41,7 @@ final class ExitCode {
     static final int CHECK_FAILED = 1;
     static final int INVALID_RECORD = 65;
     static final int UNAVAILABLE = 69;
+    static final int OUTPUT_FAILED = 73;
     static final int UNSAFE_PROVIDER = 78;
     static final int LEASE_LOST = 79;
     static final int NOT_FOUND = 127;

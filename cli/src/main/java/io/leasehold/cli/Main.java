@@ -5,8 +5,8 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine;
@@ -46,9 +46,14 @@ public final class Main {
             "exec elect gate inspect list watch top ui doctor load revoke forget export import raft providers check tck completion help"
                     .split(" ", -1));
 
+    private static final List<String> WITH_JOB = List.of("exec", "elect", "gate");
+
     /** gRPC logs to java.util.logging. A logger that nobody refers to can forget its level. */
     private static final List<Logger> GRPC_LOGGERS =
             List.of(Logger.getLogger("io.grpc"), Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
+
+    /** It quotes a URL that it cannot read, with the password. */
+    private static final Logger POSTGRESQL_LOGGER = Logger.getLogger("org.postgresql");
 
     private static final String LOG_LEVEL = "org.slf4j.simpleLogger.defaultLogLevel";
 
@@ -69,9 +74,9 @@ public final class Main {
             System.setProperty(LOG_LEVEL, isDebug() ? "debug" : isMember ? "warn" : "off");
         }
         GRPC_LOGGERS.forEach(logger -> logger.setLevel(isDebug() ? Level.INFO : Level.OFF));
-        int exitCode = run(args, System.out, System.err);
-        System.out.flush();
-        System.exit(exitCode);
+        POSTGRESQL_LOGGER.setLevel(Level.OFF);
+        JobEnvironment.ofThisProcess().connectionProperties().forEach(System.getProperties()::putIfAbsent);
+        System.exit(run(args, StandardStream.out(), StandardStream.err()));
     }
 
     static boolean isDebug() {
@@ -80,6 +85,17 @@ public final class Main {
 
     static int run(String[] args, PrintStream out, PrintStream err) {
         Console console = new Console(out, err, args);
+        int exitCode = execute(args, console, out);
+        if (!StandardStream.hasFailed(out)) {
+            return exitCode;
+        }
+        console.tell(
+                "stdout cannot be written, so the output is incomplete",
+                Map.of("error", "OutputFailed", "exitCode", ExitCode.OUTPUT_FAILED));
+        return exitCode == ExitCode.OK ? ExitCode.OUTPUT_FAILED : exitCode;
+    }
+
+    private static int execute(String[] args, Console console, PrintStream out) {
         try {
             Arguments.requireReadable(args);
             String named = args.length == 0 ? "" : args[0];
@@ -89,7 +105,12 @@ public final class Main {
             // picocli inspects commands by reflection, which takes much of the start time: it gets only the one that is
             // needed
             CommandLine one = command(named, console).setCommandName("leasehold " + named);
-            return configure(one, console, out).execute(Arrays.copyOfRange(args, 1, args.length));
+            List<String> rest = List.of(args).subList(1, args.length);
+            if (WITH_JOB.contains(named)) {
+                rest = JobArguments.separate(one.getCommandSpec(), rest, console);
+                console.chooseFormat(rest);
+            }
+            return configure(one, console, out).execute(rest.toArray(String[]::new));
         } catch (IllegalArgumentException e) {
             return console.report(e);
         }

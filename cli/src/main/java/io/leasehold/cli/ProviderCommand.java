@@ -1,15 +1,17 @@
 package io.leasehold.cli;
 
 import io.leasehold.LeaseClient;
+import io.leasehold.ProviderSettings;
+import io.leasehold.Secrets;
+import io.leasehold.TextFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -26,7 +28,10 @@ abstract class ProviderCommand extends BaseCommand {
     @Nullable
     String provider;
 
-    @Option(names = "--provider-file", paramLabel = "FILE", description = "Read the URI from the first line of FILE.")
+    @Option(
+            names = "--provider-file",
+            paramLabel = "FILE",
+            description = "Read the URI from the first line of FILE that is neither empty nor a # comment.")
     @Nullable
     Path providerFile;
 
@@ -43,14 +48,15 @@ abstract class ProviderCommand extends BaseCommand {
     /** The URI that the user gave, or the default. */
     final String resolve(String parameter, Map<String, String> environment) {
         return named(parameter, environment)
+                .map(ProviderSettings::strip)
                 .orElseGet(() -> "file://" + encode(stateDirectory(environment) + "/leases"));
     }
 
     /** The URI that the user gave: as a parameter, by an option or by the environment. */
     final Optional<String> named(String parameter, Map<String, String> environment) {
         if (!parameter.isEmpty() && (provider != null || providerFile != null)) {
-            throw new IllegalArgumentException(
-                    "the provider is given twice, as '" + parameter + "' and by an option; give it once");
+            throw new IllegalArgumentException("the provider is given twice, as '" + Secrets.maskValue(parameter)
+                    + "' and by an option; give it once");
         }
         if (provider != null && providerFile != null) {
             throw new IllegalArgumentException("--provider and --provider-file are both given; give only one");
@@ -59,7 +65,7 @@ abstract class ProviderCommand extends BaseCommand {
             return Optional.of(provider);
         }
         if (providerFile != null) {
-            String uri = firstLine("--provider-file", providerFile);
+            String uri = firstLine("--provider-file", providerFile, line -> !line.startsWith("#"));
             if (uri.isEmpty()) {
                 throw new IllegalArgumentException("--provider-file " + providerFile + " has no URI in its first line");
             }
@@ -70,12 +76,20 @@ abstract class ProviderCommand extends BaseCommand {
                 .findFirst();
     }
 
-    /** Reads the first line of the file that an option names. It is empty if there is none. */
+    /** Reads the first line that is not blank of the file that an option names. It is empty if there is none. */
     static String firstLine(String option, Path file) {
-        try (Stream<String> lines = Files.lines(file)) {
-            return lines.findFirst().map(String::strip).orElse("");
-        } catch (IOException | UncheckedIOException e) {
-            throw new IllegalArgumentException(option + " " + file + " cannot be read: " + e, e);
+        return firstLine(option, file, line -> true);
+    }
+
+    private static String firstLine(String option, Path file, Predicate<String> counts) {
+        try (TextFile text = TextFile.openSmall(file)) {
+            Optional<String> line = text.nextLine();
+            while (line.filter(counts.negate()).isPresent()) {
+                line = text.nextLine();
+            }
+            return line.orElse("");
+        } catch (IOException e) {
+            throw new IllegalArgumentException(option + " " + file + " cannot be read: " + TextFile.reason(e), e);
         }
     }
 
@@ -98,8 +112,10 @@ abstract class ProviderCommand extends BaseCommand {
 
     /** The directory for state of this user, as the XDG base directory specification defines it. */
     private static String stateDirectory(Map<String, String> environment) {
-        String state = environment.getOrDefault("XDG_STATE_HOME", "");
-        String home = environment.getOrDefault("HOME", System.getProperty("user.home", "."));
+        String state = environment.getOrDefault("XDG_STATE_HOME", "").strip();
+        String home = environment
+                .getOrDefault("HOME", System.getProperty("user.home", "."))
+                .strip();
         return (state.startsWith("/") ? state : home + "/.local/state") + "/leasehold";
     }
 

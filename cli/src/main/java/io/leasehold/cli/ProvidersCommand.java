@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 
 /** {@code leasehold providers}: lists the installed providers, with their promises and settings. */
@@ -29,12 +30,16 @@ final class ProvidersCommand extends BaseCommand {
                 provider.settings().forEach(setting -> settings.add(fields(setting)));
                 Map<String, Object> fields = new LinkedHashMap<>();
                 fields.put("scheme", provider.scheme());
+                fields.put("aliases", new TreeSet<>(provider.aliases()));
                 fields.put("description", provider.description());
                 fields.put("capabilities", capabilities);
                 fields.put("settings", settings);
                 console.json(fields);
             } else {
                 console.line(provider.scheme() + ":  " + provider.description());
+                if (!provider.aliases().isEmpty()) {
+                    console.line("  also      " + String.join(": ", new TreeSet<>(provider.aliases())) + ":");
+                }
                 console.line("  keeps     " + String.join(", ", capabilities));
                 provider.settings().forEach(setting -> console.line("  setting   " + describe(setting)));
                 console.line("");

@@ -1,7 +1,8 @@
 # Becomes COMMAND once nothing of an earlier COMMAND of the gate runs. All of them inherit the lock of one file.
 #   $1  that file, FILE.command
 #   $2  the pid of the leasehold process; no other COMMAND of the gate begins while it lives
-#   $3… COMMAND
+#   $3  the redirections that give COMMAND its descriptors
+#   $4… COMMAND
 # shellcheck disable=SC3043 # every variable is local, since COMMAND may have one of that name in its environment
 
 # Takes the lock of file $1, which is open as descriptor 9.
@@ -40,11 +41,12 @@ is_child_of() {
   [ "$parent" = "$1" ]
 }
 
+eval "exec $3"
 if command -v flock >/dev/null; then
   exec 9>>"$1" || exit
   lock "$1"
   # If leasehold was killed while this process waited, a later token may have passed. This COMMAND would come too late.
   is_child_of "$2" || exit 137
 fi
-shift 2
+shift 3
 exec "$@"

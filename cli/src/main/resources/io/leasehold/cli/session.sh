@@ -92,6 +92,7 @@ look() {
   fi
 }
 
+unset TMOUT # it would end a read
 told=
 case $1 in
 guard)

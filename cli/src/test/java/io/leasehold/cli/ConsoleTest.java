@@ -21,6 +21,8 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,5 +106,31 @@ class ConsoleTest {
     void theCommandsOwnJsonOptionIsNotOurs() {
         console("exec", "k", "--", "x", "--json").report(new LeaseUnavailableException("a"));
         assertThat(line()).isEqualTo("leasehold: a\n");
+    }
+
+    @Test
+    void storedTextStaysText() {
+        String stored = "\u001b[31m\nstate\u009b\u202e";
+        String shown = "\\u001B[31m\\nstate\\u009B\\u202E";
+        Console console = new Console(new PrintStream(err, true, StandardCharsets.UTF_8), System.err);
+
+        console.fields(Map.of("a", stored));
+        console.table(List.of(List.of(stored, "b")));
+        console.json(stored);
+        console.line(stored);
+
+        assertThat(line().lines())
+                .containsExactly("a  " + shown, shown + "  b", '"' + shown + '"', "\\u001B[31m", "state\\u009B\\u202E");
+    }
+
+    @Test
+    void jsonIsUtf8InEveryLocale() {
+        PrintStream latin1 = new PrintStream(err, true, StandardCharsets.ISO_8859_1);
+        Console console = new Console(latin1, latin1, "--json");
+
+        console.json("bücher 😀");
+        console.tell("日本", Map.of());
+
+        assertThat(line().lines()).containsExactly("\"bücher 😀\"", "{\"message\":\"日本\"}");
     }
 }

@@ -3,7 +3,9 @@ package io.leasehold.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.leasehold.TextFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -80,5 +82,24 @@ class ProviderCommandTest {
         assertThat(command.resolveFor(OptionalLong.empty(), environment)).isEqualTo("file:///a?" + observations);
         command.provider = "redis://h";
         assertThat(command.resolveFor(OptionalLong.of(7), environment)).isEqualTo("redis://h");
+    }
+
+    @Test
+    void aFileIsReadAsAnEditorSavesItUpToTheLimit(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("uri");
+        command.providerFile = Files.writeString(file, "\r\n# production\r\n redis://h\r\n", StandardCharsets.UTF_16);
+        assertThat(command.resolve("", Map.of())).isEqualTo("redis://h");
+
+        Files.writeString(file, "redis://h" + "\n".repeat(TextFile.MAX_SIZE));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> command.resolve("", Map.of()))
+                .withMessageEndingWith("cannot be read: it is larger than the maximum of 1 MiB");
+    }
+
+    @Test
+    void anEnvironmentFileWithCrlfNamesTheSameDirectories() {
+        assertThat(command.resolveFor(
+                        OptionalLong.empty(), Map.of("XDG_STATE_HOME", "/s\r", "LEASEHOLD_PROVIDER", " file:///a\r")))
+                .isEqualTo("file:///a?observations=/s/leasehold/observations");
     }
 }

@@ -1,0 +1,69 @@
+package io.leasehold.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** Tells the arguments of COMMAND from those of {@code exec}, {@code elect} and {@code gate} if the user wrote no {@code --} before COMMAND. */
+final class JobArguments {
+
+    private static final String END = "--";
+
+    private JobArguments() {}
+
+    /**
+     * Puts {@code --} before COMMAND. The exception is a line that has a later {@code --}, or one of our options with a value behind COMMAND, such as
+     * {@code exec k job --ttl 5s}. Those have always been ours and stay so, with a warning.
+     *
+     * @param args what follows the name of our command
+     */
+    static List<String> separate(CommandSpec ours, List<String> args, Console console) {
+        int start = startOfCommand(ours, args);
+        List<String> job = args.subList(start, args.size());
+        List<String> beforeEnd = job.contains(END) ? job.subList(0, job.indexOf(END) + 1) : job;
+        List<String> taken = beforeEnd.stream()
+                .map(word -> word.split("=", 2)[0])
+                .filter(word -> word.equals(END) || takesValue(ours, word))
+                .toList();
+        if (taken.isEmpty()) {
+            List<String> separated = new ArrayList<>(args);
+            if (!job.isEmpty()) {
+                separated.add(start, END);
+            }
+            return separated;
+        }
+        if (beforeEnd.stream().anyMatch(word -> word.startsWith("-h") || word.startsWith("--help"))) {
+            throw new IllegalArgumentException(
+                    "it is not clear whether '" + taken.get(0) + "' is meant for COMMAND; write -- before COMMAND");
+        }
+        console.tell(
+                "'" + taken.get(0)
+                        + "' behind COMMAND is not passed to COMMAND; write our options first, and -- before COMMAND",
+                Map.of("warning", "OptionBehindCommand"));
+        return args;
+    }
+
+    /** The index of the second word that is no option; the end if there is none before a {@code --}. */
+    private static int startOfCommand(CommandSpec ours, List<String> args) {
+        boolean hasKey = false;
+        boolean isValue = false;
+        for (int i = 0; i < args.size() && !args.get(i).equals(END); i++) {
+            String word = args.get(i);
+            if (!isValue && !word.matches("(?s)-[^0-9].*")) {
+                if (hasKey) {
+                    return i;
+                }
+                hasKey = true;
+            }
+            isValue = !isValue && takesValue(ours, word);
+        }
+        return args.size();
+    }
+
+    private static boolean takesValue(CommandSpec ours, String word) {
+        OptionSpec option = ours.optionsMap().get(word);
+        return option != null && option.arity().max() > 0;
+    }
+}

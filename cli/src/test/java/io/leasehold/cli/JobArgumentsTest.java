@@ -1,0 +1,54 @@
+package io.leasehold.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine.Model.CommandSpec;
+
+class JobArgumentsTest {
+
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    private String separate(String line) {
+        Console console = new Console(System.out, new PrintStream(err, true, UTF_8));
+        CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommands.ExecCommand());
+        return String.join(" ", JobArguments.separate(exec, List.of(line.split(" ")), console));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "k job, k -- job",
+        "k job -h, k -- job -h",
+        "k job --json report --help -x, k -- job --json report --help -x",
+        "--ttl 5s --json k --wait=0 job -h, --ttl 5s --json k --wait=0 -- job -h",
+        "k -- job --ttl 5s -- -h, k -- job --ttl 5s -- -h",
+        "-- k job -h, -- k job -h",
+        "k -h, k -h"
+    })
+    void allThatFollowsTheProgramIsTheJobs(String typed, String read) {
+        assertThat(separate(typed)).isEqualTo(read);
+        assertThat(err.size()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"k job --ttl 5s, --ttl", "k job --json --wait=0, --wait", "k ls -- -h, --"})
+    void ourOptionsBehindTheProgramStayOursWithAWarning(String typed, String taken) {
+        assertThat(separate(typed)).isEqualTo(typed);
+        assertThat(err.toString(UTF_8)).contains("'" + taken + "' behind COMMAND is not passed to COMMAND");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"k job -h --ttl 5s", "k job --wait 0 --help", "k job -hx -- y"})
+    void ourHelpNeverRunsInPlaceOfTheJob(String typed) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> separate(typed))
+                .withMessageContaining("write -- before COMMAND");
+    }
+}

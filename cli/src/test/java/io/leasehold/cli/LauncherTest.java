@@ -1,0 +1,140 @@
+package io.leasehold.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.jar.Attributes;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Jobs behind the launcher of the package, which is given this test's JVM and class path. There is no locale, as under cron. */
+@Tag("servers")
+class LauncherTest {
+
+    /** Names that dash drops, that shells change, that the launcher uses itself, and that would steer our JVM. */
+    private static final String ODD_VARIABLES = """
+            env spring.profiles.active=prød 'a-b=two
+            lines' 'BASH_FUNC_job%%=() { true; }' PS1='$ ' IFS=: SHLVL=7 TMOUT=1 home=mine options=mine "latin1=$(printf '\\351')" \\
+              LC_ALL=xx_XX.UTF-8 JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-javaagent:/missing.jar _JAVA_OPTIONS=-Xmx1m \\
+              "large=$(printf '%0120000d' 1)" \
+            """;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeEach
+    void install() throws IOException {
+        Path lib = Files.createDirectories(directory.resolve("lib"));
+        Path launcher = Files.createDirectories(directory.resolve("bin")).resolve("leasehold");
+        Files.copy(Path.of("../packaging/leasehold"), launcher);
+        Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+        Files.copy(Path.of("../packaging/environment.sh"), lib.resolve("environment.sh"));
+        Path java = Files.createDirectories(directory.resolve("runtime/bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\nexec '" + System.getProperty("java.home") + "/bin/java' \"$@\"\n");
+        Files.setPosixFilePermissions(java, Files.getPosixFilePermissions(launcher));
+        Manifest manifest = new Manifest();
+        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+        manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, Main.class.getName());
+        manifest.getMainAttributes()
+                .put(
+                        Attributes.Name.CLASS_PATH,
+                        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                                .map(entry -> Path.of(entry).toUri().toString())
+                                .collect(Collectors.joining(" ")));
+        for (String jar : List.of("leasehold.jar", "leasehold-files.jar")) {
+            new JarOutputStream(Files.newOutputStream(lib.resolve(jar)), manifest).close();
+        }
+    }
+
+    /** Returns stdout and stderr. The script is a file, so that the locale of this JVM does not touch it. */
+    private String bash(String script) throws IOException, InterruptedException {
+        Path out = directory.resolve("out");
+        ProcessBuilder builder = new ProcessBuilder(
+                        "bash",
+                        Files.writeString(directory.resolve("script"), script).toString())
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(out.toFile());
+        builder.environment().clear();
+        builder.environment().put("PATH", directory + "/bin:/usr/bin:/bin");
+        builder.environment().put("HOME", directory.toString());
+        Process process = builder.start();
+        try {
+            assertThat(process.waitFor(2, TimeUnit.MINUTES)).as("has ended").isTrue();
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
+        }
+        return new String(Files.readAllBytes(out), UTF_8);
+    }
+
+    @Test
+    void theJobGetsTheSameEnvironmentAsWithoutUs() throws Exception {
+        assertThat(bash("""
+                        odd() { %s "$@"; }
+                        odd env -0 | sort -z >direct
+                        odd leasehold exec k -- leasehold gate k.gate -- env -0 | sort -z >behind
+                        grep -zavE '^LEASEHOLD_(KEY|HOLDER|TOKEN|FENCE)=' behind | cmp - direct && grep -zac ^LEASEHOLD_ behind
+                        """.formatted(ODD_VARIABLES.stripTrailing()))).isEqualTo("4\n");
+    }
+
+    @Test
+    void keysArgumentsAndDirectoriesNeedNoLocale() throws Exception {
+        assertThat(bash("""
+                        export HOME=$HOME/josé
+                        leasehold exec bücher -- sh -c 'echo "$LEASEHOLD_KEY $1 ${LC_ALL-none}"; exit 7' sh Grüße
+                        echo $?
+                        leasehold list --json | cut -d , -f 1
+                        ls "$HOME/.local/state/leasehold" | head -n 1
+                        """)).isEqualTo("bücher Grüße none\n7\n{\"key\":\"bücher\"\nleases\n");
+    }
+
+    @Test
+    void theJobGetsTheDescriptorsThatCanBeOpenedAgainWithoutLoss() throws Exception {
+        assertThat(bash("""
+                        echo read >in; echo first >log
+                        leasehold exec k -- leasehold gate k.gate -- \\
+                          bash -c 'cat "$1" - <&3; echo second >&4; echo copy >&5; [ -e /dev/fd/6 ] || echo closed' \\
+                          bash <(echo piped) 3<in 4>>log 5>&1 6>positioned
+                        cat log
+                        """)).isEqualTo("piped\nread\ncopy\nclosed\nfirst\nsecond\n");
+    }
+
+    @Test
+    void theJobGetsItsOptionsWithAndWithoutTheDashes() throws Exception {
+        assertThat(bash("""
+                        leasehold exec k printf '[%s]' -h --json -x
+                        leasehold exec k -- printf '[%s]' -- --ttl '${env:HOME}'
+                        """)).isEqualTo("[-h][--json][-x][--][--ttl][${env:HOME}]");
+    }
+
+    @Test
+    void aFullDiskFailsTheCommandButAReaderThatHasEnoughDoesNot() throws Exception {
+        assertThat(bash("""
+                        leasehold inspect k >/dev/full; echo $?
+                        leasehold watch k | true; echo "${PIPESTATUS[0]}"
+                        """)).isEqualTo("leasehold: stdout cannot be written, so the output is incomplete\n73\n0\n");
+    }
+
+    @Test
+    void onlyAMemberEndsWhenItsMemoryIsFull() throws Exception {
+        assertThat(bash("""
+                        export LEASEHOLD_JAVA_OPTS='-XX:+PrintCommandLineFlags -version'
+                        leasehold raft start 2>&1 | grep -c +ExitOnOutOfMemoryError
+                        leasehold raft status 2>&1 | grep -c +ExitOnOutOfMemoryError
+                        """)).isEqualTo("1\n0\n");
+    }
+}
