@@ -210,7 +210,7 @@ public final class TextFile implements Closeable {
             return -1;
         }
         if (lineSize == line.length) {
-            line = Arrays.copyOf(line, 2 * lineSize);
+            line = Arrays.copyOf(line, (int) Math.min(2L * lineSize, maxLineSize + 2L)); // and one code unit
         }
         line[lineSize++] = buffer[position];
         return buffer[position++] & 0xFF;

@@ -81,6 +81,11 @@ class TextFileTest {
         assertThatThrownBy(() -> TextFile.read(large)).hasMessage("it is larger than the maximum of 1 MiB");
         assertThat(numberedLines(large)).isEmpty();
 
+        try (TextFile text =
+                TextFile.open(save(("\uFEFF" + "x".repeat(150) + "\r\n" + "x".repeat(151)).getBytes(UTF_16LE)), 300)) {
+            assertThat(text.nextLine()).contains("x".repeat(150));
+            assertThatThrownBy(text::nextLine).hasMessage("line 2 is longer than 300 bytes");
+        }
         try (TextFile text = TextFile.open(save("1234\r\n12345\r\n".getBytes(UTF_8)), 4)) {
             assertThat(text.nextLine()).contains("1234");
             assertThatThrownBy(text::nextLine).hasMessage("line 2 is longer than 4 bytes");
