@@ -2,6 +2,7 @@ package io.leasehold;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,7 +13,10 @@ import java.util.function.Consumer;
  */
 public interface LeaseAdmin {
 
-    /** The lease of the client that deletes records, see {@link #forget}. Its generation is at least that of every key that was forgotten. */
+    /**
+     * The lease of the client that deletes records, see {@link #forget}. Its generation is at least that of every key that was forgotten. Its term
+     * is the lowest of the store, see {@link #raiseLowestTerm}.
+     */
     String CLEANUP = "leasehold/cleanup";
 
     /** How the keys of sessions begin. A session keeps many leases of one client alive; {@link #list} leaves them out. */
@@ -37,6 +41,32 @@ public interface LeaseAdmin {
     }
 
     /**
+     * Reads the same records as {@link #list}, a page at a time, so there may be more of them than memory. They come in any order, and a key may
+     * come twice. Blocks until the visitor has had the last page. The default passes the whole list as one page.
+     *
+     * @param timeout how long the back end may take for each page. The time that the visitor takes does not count
+     * @param visitor called on the calling thread; what it throws ends the call
+     */
+    default void scan(String prefix, Duration timeout, Visitor visitor) throws InterruptedException {
+        List<InvalidLeaseRecordException> unreadable = new ArrayList<>();
+        List<LeaseRecord> records = list(prefix, timeout, unreadable::add);
+        visitor.visit(records, unreadable);
+    }
+
+    /** Takes the pages of a {@link #scan}. */
+    @FunctionalInterface
+    interface Visitor {
+
+        /**
+         * Takes a page, which may be empty.
+         *
+         * @param unreadable the records that cannot be read. If the damage hides the key, the exception names the place of the record instead,
+         *     and comes whatever the prefix is
+         */
+        void visit(List<LeaseRecord> records, List<InvalidLeaseRecordException> unreadable) throws InterruptedException;
+    }
+
+    /**
      * Takes a lease away. The holder's next beat is lost as REVOKED; others are granted only after the ttl, so no two believe
      * that they hold. If the order names a successor, the key is then reserved for it for one more ttl.
      *
@@ -55,8 +85,25 @@ public interface LeaseAdmin {
     LeaseRecord publishTerm(String key, long term, Duration timeout) throws InterruptedException;
 
     /**
+     * Publishes a term for the whole store: for all its keys, and for those that were forgotten or never used (rule 4.1). Call it after a restore,
+     * with a term above every term that was ever used. Then no token repeats, also of a key that the backup lacks. Stop the holders first.
+     *
+     * <p>Blocks while it reads every record, and writes those with a lower term. After an exception, some keys may have the term: call it again.
+     *
+     * @param term at least 1; the lowest term never goes down
+     * @param timeout how long the back end may take for each page of records, and for each write
+     * @param unreadable called during the call, for each record that cannot be read. It stays as it is, and its key is granted to nobody
+     * @return the lowest term of the store, which is above {@code term} if it was so before
+     * @throws UnsupportedOperationException if the provider keeps terms only for single keys
+     */
+    default long raiseLowestTerm(long term, Duration timeout, Consumer<InvalidLeaseRecordException> unreadable)
+            throws InterruptedException {
+        throw new UnsupportedOperationException("this provider keeps terms only for single keys");
+    }
+
+    /**
      * Deletes the records of keys that nobody has used for some time. A key that is used again later gets a higher token than before. Keys
-     * that are held or reserved stay, and so do keys whose term was raised or has to be raised after a restore.
+     * that are held or reserved stay, and so do keys whose term is above the store's lowest term or has to be raised after a restore.
      *
      * <p>Only one client at a time does this, under the lease {@link #CLEANUP}. If an answer is lost, call it again.
      *

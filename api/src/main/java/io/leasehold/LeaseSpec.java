@@ -139,8 +139,8 @@ public final class LeaseSpec {
     }
 
     /**
-     * Accepts the latest term that was published for the key, whatever it is. For jobs without a term of their own, if somebody has raised the
-     * term of their key: after an import, or by mistake.
+     * Accepts the latest term that was published for the key or for the whole store, whatever it is. For jobs without a term of their own, if
+     * somebody has raised the term of their key: by an import, or by mistake.
      */
     public LeaseSpec latestTerm() {
         return term(new LatestTerm());

@@ -71,6 +71,9 @@ final class AcquireCall extends Call<AcquireResult> {
     @Override
     Transition<AcquireResult> decide(Found found) {
         LeaseRecord record = found.record();
+        if (request.term() < lowestTerm()) {
+            return new Transition<>(Optional.empty(), new AcquireResult.Fenced(request.term(), lowestTerm()));
+        }
         protocol.requireHigherTermAfterRestore(record, request.term());
         Life life = store.life(key);
         Transition<AcquireResult> transition =

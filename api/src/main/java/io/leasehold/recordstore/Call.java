@@ -30,7 +30,8 @@ import java.util.Optional;
  *
  * <p>The first grant of a key takes two more requests if the store deletes records. Its token has to be above those from before the key was forgotten,
  * and the record of the cleanup tells how high they were. It counts only if it is read while the key has a record already: then nobody can forget the
- * key unnoticed. So the call first creates a record without a grant.
+ * key unnoticed. So the call first creates a record without a grant. The record of the cleanup also has the store's lowest term, so a first grant
+ * reads it in every store.
  */
 abstract class Call<R> {
 
@@ -40,10 +41,11 @@ abstract class Call<R> {
     final String key;
     final RecordStore store;
     final Memory memory;
-    private final boolean followsCleanup;
+    private final boolean mayHaveForgotten;
     private final String name;
     private final Deadline deadline;
     private long leastGeneration = 1;
+    private long lowestTerm = 1;
     private Optional<Doubt> doubt = Optional.empty();
     private int refusals;
     private boolean isRead;
@@ -76,7 +78,7 @@ abstract class Call<R> {
     Call(Protocol protocol, String name, String key, Duration timeout) {
         this.store = protocol.store;
         this.memory = protocol.memory;
-        this.followsCleanup = protocol.mayHaveForgotten && !key.equals(LeaseAdmin.CLEANUP);
+        this.mayHaveForgotten = protocol.mayHaveForgotten;
         this.name = name;
         this.key = key;
         this.deadline = new Deadline(timeout, memory.clock);
@@ -111,6 +113,11 @@ abstract class Call<R> {
         leastGeneration = Math.max(leastGeneration, generation);
     }
 
+    /** Of the store. It is known, and needed, only for a first grant: the records of all other keys have it. */
+    final long lowestTerm() {
+        return lowestTerm;
+    }
+
     /** How many writes of this call were refused so far. */
     final int refusals() {
         return refusals;
@@ -134,15 +141,18 @@ abstract class Call<R> {
                 throw unlessInDoubt(new LeaseUnavailableException(
                         what() + " gave way to " + refusals + " other writers of the key"));
             }
-            if (followsCleanup
-                    && found.record().generation() == 0
-                    && change.next().get().namesLease()) {
-                if (found.version().equals(Version.ABSENT)) {
+            if (found.record().generation() == 0
+                    && change.next().get().namesLease()
+                    && !key.equals(LeaseAdmin.CLEANUP)) {
+                if (mayHaveForgotten && found.version().equals(Version.ABSENT)) {
                     found = createEmptyRecord();
                     continue;
                 }
                 followCleanup();
                 change = decide(found);
+                if (change.next().isEmpty()) {
+                    return change.result(); // below the lowest term, whatever the record says
+                }
             }
             Optional<Found> instead = write(found, change.next().orElseThrow());
             if (instead.isEmpty()) {
@@ -200,13 +210,16 @@ abstract class Call<R> {
         return answer.version().isPresent() ? new Found(empty, answer.version().get()) : refused(answer);
     }
 
-    /** Without a record of the cleanup, nothing was ever forgotten. */
+    /** Without a record of the cleanup, nothing was ever forgotten, and the lowest term is 1. */
     private void followCleanup() throws InterruptedException {
         memory.forget(key);
         LeaseRecord cleanup =
                 read(LeaseAdmin.CLEANUP).map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(LeaseAdmin.CLEANUP));
-        raiseLeastGeneration(cleanup.generation() + 1);
-        raiseLeastGeneration(store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
+        lowestTerm = cleanup.term();
+        if (mayHaveForgotten) {
+            raiseLeastGeneration(cleanup.generation() + 1);
+            raiseLeastGeneration(store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
+        }
     }
 
     /** Writes what grants nothing and ends nothing, whether it is applied or not. */

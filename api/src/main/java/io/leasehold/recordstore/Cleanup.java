@@ -1,6 +1,7 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.HolderId;
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.Forgotten;
 import io.leasehold.LeaseId;
@@ -20,7 +21,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,9 +57,10 @@ final class Cleanup {
     }
 
     Forgotten run() throws InterruptedException {
-        scan.forEachPage(prefix, deadline, this::forget);
+        scan.forEachPage(prefix, () -> deadline.required("listing the keys"), Cleanup::keep, this::forget);
         if (prefix.isEmpty() && hasRecords && retryAfter.isZero()) {
-            Optional<LeaseId> lease = acquire(1, last -> CleanupProgress.finished(idle, memory.wallTime()));
+            Optional<LeaseId> lease =
+                    acquire(lastCleanup(), List.of(), CleanupProgress.finished(idle, memory.wallTime()));
             if (lease.isPresent()) {
                 release(lease.get());
             }
@@ -78,17 +79,16 @@ final class Cleanup {
     private void forget(List<String> page) throws InterruptedException {
         hasRecords = true;
         Deadline reading = new Deadline(step(), memory.clock);
-        List<Row> rows = scan.read(page, reading, e -> LOG.debug("a record that cannot be read is kept", e));
-        List<Row> over = rows.stream().filter(this::isOver).toList();
-        long highest = over.stream()
+        List<Row> rows = scan.read(page, reading, Cleanup::keep);
+        LeaseRecord last = lastCleanup();
+        List<Row> over = rows.stream().filter(row -> isOver(row, last.term())).toList();
+        List<LeaseRecord> keys = over.stream()
                 .map(Row::record)
                 .filter(record -> !Session.isSession(record)) // its generation counts heartbeats
-                .mapToLong(LeaseRecord::generation)
-                .max()
-                .orElse(1);
+                .toList();
         Deadline alone = new Deadline(TTL.dividedBy(2), memory.clock); // begins before the lease does
         Optional<LeaseId> lease = acquire(
-                highest, last -> prefix.isEmpty() ? CleanupProgress.running(last, idle) : CleanupProgress.kept(last));
+                last, keys, prefix.isEmpty() ? CleanupProgress.running(last, idle) : CleanupProgress.kept(last));
         if (lease.isPresent()) {
             for (Row row : over) {
                 delete(row.stored(), alone);
@@ -97,18 +97,22 @@ final class Cleanup {
         }
     }
 
+    private static void keep(InvalidLeaseRecordException unreadable) {
+        LOG.debug("a record that cannot be read is kept", unreadable);
+    }
+
+    private LeaseRecord lastCleanup() throws InterruptedException {
+        return protocol.inspect(LeaseAdmin.CLEANUP, step()).orElseGet(() -> LeaseRecord.neverUsed(LeaseAdmin.CLEANUP));
+    }
+
     /** The wall clock only chooses. Whether a lease or a session is over is decided as for any contender, who would come after all waiters. */
-    private boolean isOver(Row row) {
+    private boolean isOver(Row row, long lowestTerm) {
         LeaseRecord record = row.record();
         boolean isCandidate =
-                LeaseRules.mayForget(record.toBuilder().queue(List.of()).build())
+                LeaseRules.mayForget(record.toBuilder().queue(List.of()).build(), lowestTerm)
                         && !record.key().equals(LeaseAdmin.CLEANUP)
                         && !protocol.isOfAnotherLife(record) // it must go on refusing its old term
-                        && !row.session()
-                                .map(session -> session.shown(record))
-                                .orElse(record)
-                                .expiresAt()
-                                .isAfter(before);
+                        && !row.shown().expiresAt().isAfter(before);
         if (!isCandidate) {
             return false;
         }
@@ -120,10 +124,12 @@ final class Cleanup {
     }
 
     /** Its token is not below those of the keys that are deleted under it. A key that is used again begins above it. */
-    private Optional<LeaseId> acquire(long leastGeneration, Function<LeaseRecord, Map<String, String>> progress)
+    private Optional<LeaseId> acquire(LeaseRecord last, List<LeaseRecord> deleted, Map<String, String> progress)
             throws InterruptedException {
-        LeaseRecord last =
-                protocol.inspect(LeaseAdmin.CLEANUP, step()).orElseGet(() -> LeaseRecord.neverUsed(LeaseAdmin.CLEANUP));
+        long leastGeneration =
+                deleted.stream().mapToLong(LeaseRecord::generation).max().orElse(1);
+        boolean forgetsTerms =
+                CleanupProgress.hasForgottenTerms(last) || deleted.stream().anyMatch(record -> record.term() > 1);
         AcquireRequest request = new AcquireRequest(
                 LeaseAdmin.CLEANUP,
                 LeaseId.random(),
@@ -132,7 +138,7 @@ final class Cleanup {
                 TTL,
                 last.term(),
                 AcquireRequest.Reclaim.NEVER,
-                progress.apply(last));
+                forgetsTerms ? CleanupProgress.withForgottenTerms(progress) : progress);
         AcquireResult result = protocol.acquire(request, leastGeneration, step());
         if (result instanceof AcquireResult.Granted) {
             return Optional.of(request.leaseId());

@@ -10,6 +10,7 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.Memory.Known;
 import io.leasehold.recordstore.OwnSessions.Slot;
 import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
@@ -26,6 +27,7 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -191,15 +193,39 @@ final class Protocol {
 
     /** Raises the published term (rule 4.3). */
     LeaseRecord publishTerm(String key, long term, Duration timeout) throws InterruptedException {
-        return new Call<LeaseRecord>(this, "publishTerm", LeaseSpec.requireKey(key), timeout) {
+        return publishTerm(key, term, Map.of(), timeout);
+    }
+
+    /**
+     * Keeps no free record in memory, because an import does this for every key.
+     *
+     * @param ifNew the attributes of a record that this call creates
+     */
+    LeaseRecord publishTerm(String key, long term, Map<String, String> ifNew, Duration timeout)
+            throws InterruptedException {
+        LeaseRecord published = new Call<LeaseRecord>(this, "publishTerm", LeaseSpec.requireKey(key), timeout) {
             @Override
             Transition<LeaseRecord> decide(Found found) {
-                Optional<LeaseRecord> next = LeaseRules.publishTerm(found.record(), term)
+                LeaseRecord record = found.version().equals(Version.ABSENT)
+                        ? found.record().toBuilder().attributes(ifNew).build()
+                        : found.record();
+                Optional<LeaseRecord> next = LeaseRules.publishTerm(record, term)
                         .next()
-                        .map(raised -> inThisLife(found.record(), raised, Life.ENDLESS));
+                        .map(raised -> inThisLife(found.record(), dated(raised), Life.ENDLESS));
                 return new Transition<>(next, next.orElse(found.record()));
             }
         }.run();
+        if (!published.namesLease()) {
+            memory.forget(key);
+        }
+        return published;
+    }
+
+    /** Otherwise a record without a grant would look as if it could be forgotten at once. */
+    private LeaseRecord dated(LeaseRecord record) {
+        return record.generation() == 0
+                ? record.toBuilder().expiresAt(memory.wallTime()).build()
+                : record;
     }
 
     /** Whether the back end was restored from a copy since the record was written. Only a higher term is above all grants that it may lack. */

@@ -7,6 +7,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.spi.Deadline;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -23,6 +24,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Reads all records of a store in pages of 1,000, because there may be more keys than memory. Thread-safe. */
 final class RecordScan {
@@ -37,6 +40,11 @@ final class RecordScan {
         LeaseRecord record() {
             return stored.record();
         }
+
+        /** The record with the heartbeats of its session. */
+        LeaseRecord shown() {
+            return session.map(keeper -> keeper.shown(record())).orElse(record());
+        }
     }
 
     /** What is done with a part of the keys. */
@@ -50,13 +58,16 @@ final class RecordScan {
         this.memory = memory;
     }
 
-    void forEachPage(String prefix, Deadline deadline, Page action) throws InterruptedException {
+    /** The parameters are those of {@link RecordStore#scanKeys}. */
+    void forEachPage(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless, Page action)
+            throws InterruptedException {
         String failure = "the keys of '" + prefix + "' could not be listed";
-        Iterator<String> keys = answerOf(
-                failure,
-                () -> store.keys(prefix, deadline.required("listing the keys")).iterator());
-        while (answerOf(failure, keys::hasNext)) {
-            action.of(answerOf(failure, () -> nextPage(keys)));
+        try (Stream<String> all = answerOf(failure, () -> store.scanKeys(prefix, timeouts, nameless))) {
+            Iterator<String> keys = answerOf(failure, all::iterator);
+            while (answerOf(failure, keys::hasNext)) {
+                action.of(answerOf(failure, () -> nextPage(keys)));
+            }
         }
     }
 
@@ -101,17 +112,28 @@ final class RecordScan {
                         .distinct()
                         .toList(),
                 deadline);
-        Map<String, Session> seen = new HashMap<>();
+        Map<String, Optional<Session>> seen = new HashMap<>();
         List<Row> rows = new ArrayList<>();
         for (Stored stored : found) {
             LeaseRecord record = stored.record();
             String name = record.session().isEmpty() ? "" : Session.keyOf(record);
             if (!name.isEmpty() && !seen.containsKey(name)) {
-                seen.put(name, memory.sawSession(record, await(Objects.requireNonNull(sessions.get(name)), deadline)));
+                seen.put(name, sessionOf(record, Objects.requireNonNull(sessions.get(name)), deadline));
             }
-            rows.add(new Row(stored, Optional.ofNullable(seen.get(name))));
+            rows.add(new Row(stored, seen.getOrDefault(name, Optional.empty())));
         }
         return rows;
+    }
+
+    /** A damaged session hides no lease. It counts as alive, and is reported under its own key. */
+    private Optional<Session> sessionOf(
+            LeaseRecord lease, CompletableFuture<Optional<Stored>> answer, Deadline deadline)
+            throws InterruptedException {
+        try {
+            return Optional.of(memory.sawSession(lease, await(answer, deadline)));
+        } catch (InvalidLeaseRecordException e) {
+            return Optional.empty();
+        }
     }
 
     private Map<String, CompletableFuture<Optional<Stored>>> ask(List<String> keys, Deadline deadline)

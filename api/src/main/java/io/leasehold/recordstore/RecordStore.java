@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
@@ -9,6 +10,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * A store that can compare and set one small record per key. {@link RecordStoreProvider} makes a complete provider of it. A store
@@ -282,6 +287,21 @@ public interface RecordStore extends AutoCloseable {
      * @throws Exception if there is no answer
      */
     Iterable<String> keys(String prefix, Duration timeout) throws Exception;
+
+    /**
+     * Finds the same keys as {@link #keys}, for a caller that may take hours over them. The default is right if the timeout of {@code keys} counts
+     * for each of its requests, or if it returns a list.
+     *
+     * @param timeouts tells how long the next request may take
+     * @param nameless takes each record that is too damaged to tell its key, on the thread that reads the stream
+     * @return the keys; the caller closes the stream
+     * @throws Exception if there is no answer
+     */
+    default Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless)
+            throws Exception {
+        return StreamSupport.stream(keys(prefix, timeouts.get()).spliterator(), false);
+    }
 
     /**
      * Deletes the record of a key if the key still has the expected version. A store that implements this declares

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * {@link AcquireResult.HeldByOther#retryAfter()} says how much of it is left.
  *
  * <p>Requests: a heartbeat or a release is one write. An acquire of a free key is one write if this provider has seen the key before,
- * else a read and a write. If somebody else was faster, a write is followed by a read and another write.
+ * else a read and a write. The first grant of a key also reads the store's lowest term. If somebody else was faster, a write is followed by a read and another write.
  *
  * <p>If a write gets no answer, the record is read to find out what became of it.
  *
@@ -290,7 +290,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
 
         /**
          * Lets an acquire create a key that this provider does not know, instead of reading it first. A new key then costs one
-         * request. This pays if the store tells with a refusal what the key has instead.
+         * request less. This pays if the store tells with a refusal what the key has instead.
          */
         public Builder createFirst() {
             createsFirst = true;

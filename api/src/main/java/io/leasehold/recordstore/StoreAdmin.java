@@ -9,15 +9,23 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What operators may do to the leases in a store. Thread-safe. */
 final class StoreAdmin implements LeaseAdmin {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoreAdmin.class);
+
+    /** Marks a record of the cleanup that exists only for the lowest term. A list after an import then shows the keys of the file, and no more. */
+    private static final Map<String, String> UNLISTED = Map.of("unlisted", "true");
 
     private final RecordStore store;
     private final Protocol protocol;
@@ -44,19 +52,46 @@ final class StoreAdmin implements LeaseAdmin {
     public List<LeaseRecord> list(String prefix, Duration timeout, Consumer<InvalidLeaseRecordException> unreadable)
             throws InterruptedException {
         requireOpen.run();
-        Deadline deadline = new Deadline(timeout, protocol.memory.clock);
+        Deadline deadline = within(timeout);
         Map<String, LeaseRecord> records = new TreeMap<>();
-        scan.forEachPage(prefix, deadline, page -> {
-            for (RecordScan.Row row : scan.read(page, deadline, unreadable)) {
-                LeaseRecord record = row.record();
-                if (!Protocol.isUnused(record) && !Session.isSession(record)) {
-                    records.put(
-                            record.key(),
-                            row.session().map(session -> session.shown(record)).orElse(record));
-                }
-            }
+        // nothing says that a record without a key belongs to the prefix
+        Consumer<InvalidLeaseRecordException> nameless =
+                prefix.isEmpty() ? unreadable : damage -> LOG.warn("{}", damage.getMessage());
+        scan.forEachPage(prefix, () -> deadline.required("listing the keys"), nameless, page -> {
+            listed(scan.read(page, deadline, unreadable)).forEach(record -> records.put(record.key(), record));
         });
         return List.copyOf(records.values());
+    }
+
+    @Override
+    public void scan(String prefix, Duration timeout, Visitor visitor) throws InterruptedException {
+        requireOpen.run();
+        List<InvalidLeaseRecordException> unreadable = new ArrayList<>();
+        scan.forEachPage(prefix, () -> within(timeout).required("listing the keys"), unreadable::add, page -> {
+            List<LeaseRecord> records = listed(scan.read(page, within(timeout), unreadable::add));
+            visitor.visit(records, List.copyOf(unreadable));
+            unreadable.clear();
+        });
+        if (!unreadable.isEmpty()) {
+            visitor.visit(List.of(), List.copyOf(unreadable));
+        }
+    }
+
+    private Deadline within(Duration timeout) {
+        return new Deadline(timeout, protocol.memory.clock);
+    }
+
+    private static List<LeaseRecord> listed(List<RecordScan.Row> rows) {
+        return rows.stream()
+                .filter(row -> isListed(row.record()))
+                .map(RecordScan.Row::shown)
+                .toList();
+    }
+
+    private static boolean isListed(LeaseRecord record) {
+        boolean isOnlyLowestTerm =
+                record.key().equals(CLEANUP) && record.attributes().equals(UNLISTED);
+        return !Protocol.isUnused(record) && !Session.isSession(record) && !isOnlyLowestTerm;
     }
 
     @Override
@@ -90,10 +125,35 @@ final class StoreAdmin implements LeaseAdmin {
     @Override
     public LeaseRecord publishTerm(String key, long term, Duration timeout) throws InterruptedException {
         requireOpen.run();
+        return protocol.publishTerm(Session.requireNoSession(key), requireTerm(term), timeout);
+    }
+
+    private static long requireTerm(long term) {
         if (term < 1) {
             throw new IllegalArgumentException("term is " + term + "; the least is 1");
         }
-        return protocol.publishTerm(Session.requireNoSession(key), term, timeout);
+        return term;
+    }
+
+    @Override
+    public long raiseLowestTerm(long term, Duration timeout, Consumer<InvalidLeaseRecordException> unreadable)
+            throws InterruptedException {
+        requireOpen.run();
+        // must precede the scan: a first grant then either reads this term, or has a record that the scan finds
+        long lowest = protocol.publishTerm(CLEANUP, requireTerm(term), UNLISTED, timeout)
+                .term();
+        scan.forEachPage("", () -> within(timeout).required("listing the keys"), unreadable, page -> {
+            for (RecordScan.Row row : scan.read(page, within(timeout), unreadable)) {
+                if (row.record().term() < lowest && !Session.isSession(row.record())) {
+                    try {
+                        LeaseRecord unused = protocol.publishTerm(row.record().key(), lowest, timeout);
+                    } catch (InvalidLeaseRecordException e) {
+                        unreadable.accept(e);
+                    }
+                }
+            }
+        });
+        return lowest;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.spi;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,7 +11,7 @@ import java.util.OptionalLong;
 
 /**
  * The attributes of the lease {@link io.leasehold.LeaseAdmin#CLEANUP}. They tell whether a cleanup of all keys is under way, and when one was finished.
- * So one client of many cleans up each day. Without them, each does.
+ * So one client of many cleans up each day. Without them, each does. One more tells whether a record with a raised term was ever deleted.
  */
 public final class CleanupProgress {
 
@@ -20,8 +21,24 @@ public final class CleanupProgress {
     private static final String RUNNING = "runningIdleMs";
     private static final String FINISHED_AT = "finishedAtMs";
     private static final String FINISHED = "finishedIdleMs";
+    private static final String FORGOT_TERMS = "forgotTerms";
 
     private CleanupProgress() {}
+
+    /**
+     * Whether this is the record of the cleanup, and keys whose term was above 1 may have been forgotten. Then a client that does not know the
+     * store's lowest term must not make a first grant, so the record gets a schema that it refuses.
+     */
+    public static boolean hasForgottenTerms(LeaseRecord record) {
+        return record.key().equals(LeaseAdmin.CLEANUP) && record.attributes().containsKey(FORGOT_TERMS);
+    }
+
+    /** The same attributes, and the one for {@link #hasForgottenTerms}. */
+    public static Map<String, String> withForgottenTerms(Map<String, String> progress) {
+        Map<String, String> attributes = new HashMap<>(progress);
+        attributes.put(FORGOT_TERMS, "true");
+        return attributes;
+    }
 
     /** The attributes for a cleanup of some keys only. They keep what the last record says of a finished one. */
     public static Map<String, String> kept(LeaseRecord last) {

@@ -454,14 +454,20 @@ public final class LeaseRules {
         return sign.isPresent() && sign.equals(signOfLife(after));
     }
 
+    /** As {@link #mayForget(LeaseRecord, long)}, in a store whose lowest term is 1. */
+    public static boolean mayForget(LeaseRecord record) {
+        return mayForget(record, 1);
+    }
+
     /**
-     * Whether the record of a key may be deleted when nobody holds the key. A term that was raised is never forgotten: else a client with a
+     * Whether the record of a key may be deleted when nobody holds the key. A term above the lowest one is never forgotten: else a client with a
      * lower term could hold the key again. Nor is a very high generation, because all new keys would begin above it.
      *
+     * @param lowestTerm what the store demands of a key without a record
      * @return true if its generation is all that has to be remembered
      */
-    public static boolean mayForget(LeaseRecord record) {
-        return record.term() == 1 && record.queue().isEmpty() && record.generation() < Long.MAX_VALUE / 2;
+    public static boolean mayForget(LeaseRecord record, long lowestTerm) {
+        return record.term() <= lowestTerm && record.queue().isEmpty() && record.generation() < Long.MAX_VALUE / 2;
     }
 
     /**

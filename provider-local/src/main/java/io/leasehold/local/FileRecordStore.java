@@ -1,14 +1,19 @@
 package io.leasehold.local;
 
 import io.leasehold.Durations;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
 import io.leasehold.local.LeaseDirectory.Action;
 import io.leasehold.local.RecordFile.Entry;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.spi.DaemonThreads;
+import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -27,6 +32,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -253,13 +260,31 @@ final class FileRecordStore implements RecordStore {
 
     @Override
     public List<String> keys(String prefix, Duration timeout) throws InterruptedException {
-        IoCall<List<String>> call = new IoCall<>("listing " + directory.path());
-        return run(
-                call,
-                timeout,
-                () -> Optional.of(directory.keys().stream()
-                        .filter(key -> key.startsWith(prefix))
-                        .toList()));
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        try (Stream<String> keys = scanKeys(prefix, deadline::left, e -> LOG.warn("{}", e.getMessage()))) {
+            return keys.toList();
+        } catch (LeaseUnavailableException e) {
+            if (Thread.interrupted()) { // a stream cannot throw InterruptedException
+                throw new InterruptedException();
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        KeyListing listing = new KeyListing(directory, prefix);
+        Pages.Source<String> source = () -> {
+            if (listing.isOver()) {
+                return Optional.empty();
+            }
+            IoCall<KeyListing.Page> call = new IoCall<>("listing " + directory.path());
+            KeyListing.Page page = run(call, timeouts.get(), () -> Optional.of(listing.next()));
+            page.nameless().forEach(nameless);
+            return Optional.of(page.keys());
+        };
+        return new Pages<>(source).stream().onClose(listing::close);
     }
 
     /** Removes, in the background, what writers left behind that were killed before this instant. */

@@ -1,5 +1,6 @@
 package io.leasehold.local;
 
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.UnsafeBackendException;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -25,10 +27,8 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -353,21 +353,37 @@ final class LeaseDirectory {
         }
     }
 
-    /** The keys of all records. A file whose key cannot be read is reported to the log. */
-    List<String> keys() throws IOException {
+    /** The files of all records. */
+    @SuppressWarnings("StreamResourceLeak") // why: the caller closes it
+    DirectoryStream<Path> records() throws IOException {
         requireSameDirectory();
-        List<String> keys = new ArrayList<>();
-        try (var files = Files.newDirectoryStream(path, "*" + RECORD_SUFFIX)) {
-            for (Path file : files) {
-                String name = file.getFileName().toString();
-                RecordFile.keys(bytes(file))
-                        .filter(key -> name.equals(hash(key) + RECORD_SUFFIX))
-                        .findFirst()
-                        .map(LeaseSpec::requireKey)
-                        .ifPresentOrElse(keys::add, () -> LOG.warn("{} names no key; it is not listed", file));
-            }
+        return Files.newDirectoryStream(path, "*" + RECORD_SUFFIX);
+    }
+
+    /**
+     * Reads whose record a file is.
+     *
+     * @return empty if the key has just been forgotten
+     * @throws InvalidLeaseRecordException if the file does not tell
+     */
+    Optional<String> keyOf(Path file) throws IOException {
+        String name = file.getFileName().toString();
+        byte[] bytes;
+        try {
+            bytes = bytes(file);
+        } catch (NoSuchFileException e) {
+            requireSameDirectory();
+            return Optional.empty();
         }
-        return keys;
+        return Optional.of(RecordFile.keys(bytes)
+                .filter(key -> name.equals(hash(key) + RECORD_SUFFIX))
+                .findFirst()
+                .map(LeaseSpec::requireKey)
+                .orElseThrow(() -> new InvalidLeaseRecordException(
+                        file.toString(),
+                        "file",
+                        bytes.length == 0 ? "empty" : "without a key",
+                        "the record of the key whose SHA-256 is the file's name")));
     }
 
     /** Removes what writers left behind that were killed before this instant, in milliseconds since the epoch. */

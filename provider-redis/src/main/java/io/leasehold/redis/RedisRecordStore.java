@@ -38,9 +38,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -355,9 +358,19 @@ final class RedisRecordStore implements RecordStore {
     @Override
     public Iterable<String> keys(String prefix, Duration timeout) {
         Deadline deadline = new Deadline(timeout, clock);
+        return () -> pages(prefix, deadline::left);
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        return pages(prefix, timeouts).stream();
+    }
+
+    private Pages<String> pages(String prefix, Supplier<Duration> timeouts) {
         String pattern = (start + "{" + prefix).replaceAll("([\\\\*?\\[\\]^])", "\\\\$1") + "*}";
         ScanArgs matching = ScanArgs.Builder.limit(NAMES_A_STEP).match(pattern);
-        return () -> new Pages<>(new Pages.Source<>() {
+        return new Pages<>(new Pages.Source<>() {
             private final Deque<Server> left = new ArrayDeque<>(servers.all());
             private ScanCursor cursor = ScanCursor.INITIAL;
 
@@ -366,6 +379,7 @@ final class RedisRecordStore implements RecordStore {
                 if (left.isEmpty()) {
                     return Optional.empty();
                 }
+                Deadline deadline = new Deadline(timeouts.get(), clock);
                 KeyScanCursor<String> page = Failure.await(
                         deadline,
                         left.element()

@@ -3,6 +3,7 @@ package io.leasehold.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.Durations;
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.UnsafeBackendException;
@@ -25,8 +26,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.ResponseBytes;
@@ -226,20 +230,26 @@ final class S3RecordStore implements RecordStore {
 
     @Override
     public Iterable<String> keys(String prefix, Duration timeout) {
-        return () -> new Pages<>(new Listing(prefix, new Deadline(timeout, LeaseClock.system())));
+        return () -> new Pages<>(new Listing(prefix, new Deadline(timeout, LeaseClock.system())::left));
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        return new Pages<>(new Listing(prefix, timeouts)).stream();
     }
 
     /** Reads the keys of the folder, a page at a time. */
     private final class Listing implements Pages.Source<String> {
         private final String prefix;
-        private final Deadline deadline;
+        private final Supplier<Duration> timeouts;
         private final ListObjectsV2Request.Builder request =
                 ListObjectsV2Request.builder().bucket(bucket).prefix(names.folder());
         private boolean isOver;
 
-        private Listing(String prefix, Deadline deadline) {
+        private Listing(String prefix, Supplier<Duration> timeouts) {
             this.prefix = prefix;
-            this.deadline = deadline;
+            this.timeouts = timeouts;
         }
 
         @Override
@@ -247,7 +257,8 @@ final class S3RecordStore implements RecordStore {
             if (isOver) {
                 return Optional.empty();
             }
-            ListObjectsV2Response page = onThread(deadline.left(), this::page);
+            Deadline deadline = new Deadline(timeouts.get(), LeaseClock.system());
+            ListObjectsV2Response page = onThread(deadline.left(), () -> page(deadline));
             String token = page.nextContinuationToken();
             isOver = token == null || token.isEmpty();
             request.continuationToken(token);
@@ -255,7 +266,7 @@ final class S3RecordStore implements RecordStore {
                     names.keys(page.contents().stream().map(S3Object::key).toList(), prefix));
         }
 
-        private ListObjectsV2Response page() throws InterruptedException {
+        private ListObjectsV2Response page(Deadline deadline) throws InterruptedException {
             try {
                 return Retries.within(
                         deadline.left(),

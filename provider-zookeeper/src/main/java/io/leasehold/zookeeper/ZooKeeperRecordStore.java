@@ -1,6 +1,7 @@
 package io.leasehold.zookeeper;
 
 import io.leasehold.Capability;
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
@@ -9,6 +10,7 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.Retries;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
@@ -21,6 +23,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +36,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
@@ -56,6 +63,9 @@ import org.apache.zookeeper.data.Stat;
  * session, and the first after a write without an answer.
  */
 final class ZooKeeperRecordStore implements RecordStore {
+
+    /** Of a million keys, about 60,000 are then in memory. */
+    private static final int BUCKETS_PER_PAGE = 16;
 
     private static final int MAILBOXES = 256;
 
@@ -360,22 +370,50 @@ final class ZooKeeperRecordStore implements RecordStore {
                     "reading " + keys.size() + " records",
                     timeout,
                     (zk, caughtUp) -> CompletableFuture.allOf(keys.stream()
-                            .map(key ->
-                                    after(caughtUp, read(zk, key)).thenAccept(stored -> answers.answered(key, stored)))
+                            .map(key -> answer(key, after(caughtUp, read(zk, key)), answers))
                             .toArray(CompletableFuture[]::new)));
         } catch (LeaseException e) {
             keys.forEach(key -> answers.failed(key, e));
         }
     }
 
-    /** Asks all buckets at once. Passes over znodes that no key has. */
+    /** A record that cannot be read fails by itself. */
+    private static CompletableFuture<?> answer(
+            String key, CompletableFuture<Optional<Stored>> read, Answers<Optional<Stored>> answers) {
+        return read.whenComplete((stored, failure) -> {
+            if (failure == null) {
+                answers.answered(key, stored);
+            } else if (failure.getCause() instanceof InvalidLeaseRecordException unreadable) {
+                answers.failed(key, unreadable);
+            }
+        });
+    }
+
     @Override
     public Collection<String> keys(String prefix, Duration timeout) throws InterruptedException {
+        return keysIn(layout.buckets(), prefix, timeout);
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        List<String> buckets = layout.buckets();
+        Iterator<List<String>> groups = IntStream.iterate(0, i -> i < buckets.size(), i -> i + BUCKETS_PER_PAGE)
+                .mapToObj(i -> buckets.subList(i, Math.min(buckets.size(), i + BUCKETS_PER_PAGE)))
+                .iterator();
+        Pages.Source<String> source = () -> groups.hasNext()
+                ? Optional.of(List.copyOf(keysIn(groups.next(), prefix, timeouts.get())))
+                : Optional.empty();
+        return new Pages<>(source).stream();
+    }
+
+    /** Asks these buckets at once. Passes over znodes that no key has. */
+    private Set<String> keysIn(List<String> buckets, String prefix, Duration timeout) throws InterruptedException {
         Set<String> keys = ConcurrentHashMap.newKeySet();
         ask(
                 "listing '" + prefix + "'",
                 timeout,
-                (zk, caughtUp) -> CompletableFuture.allOf(layout.buckets().stream()
+                (zk, caughtUp) -> CompletableFuture.allOf(buckets.stream()
                         .map(bucket -> orIf(
                                         Code.NONODE,
                                         List.<String>of(),

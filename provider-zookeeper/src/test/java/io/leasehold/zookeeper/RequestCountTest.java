@@ -27,6 +27,7 @@ class RequestCountTest {
     private static final Duration TTL = Duration.ofMinutes(5);
     private static final String KEY = "counted";
 
+    private final String namespace = Opened.namespace();
     private FaultProxy proxy;
     private WriteLeaseProvider provider;
     private Wire wire;
@@ -34,7 +35,7 @@ class RequestCountTest {
     @BeforeEach
     void open() throws InterruptedException {
         proxy = FaultProxy.to(Opened.sharedServer().address(), Wire.FRAMING);
-        provider = Opened.provider(Opened.calmUri(proxy.address(), Opened.namespace()));
+        provider = Opened.provider(Opened.calmUri(proxy.address(), namespace));
         // why: the first read of a session is preceded by a sync
         provider.release(new ReleaseRequest("warm", LeaseId.random(), Optional.empty()), T);
         wire = Wire.countingAt(proxy);
@@ -47,6 +48,10 @@ class RequestCountTest {
     }
 
     private LeaseGuard acquire(String key, long seen) throws InterruptedException {
+        return acquire(provider, key, seen);
+    }
+
+    private static LeaseGuard acquire(WriteLeaseProvider provider, String key, long seen) throws InterruptedException {
         AcquireRequest request = new AcquireRequest(
                 key, LeaseId.random(), seen, HolderId.of("me"), TTL, 1, AcquireRequest.Reclaim.NEVER, Map.of());
         return ((AcquireResult.Granted) provider.acquire(request, T)).guard();
@@ -60,9 +65,9 @@ class RequestCountTest {
     }
 
     @Test
-    void aLeaseFromItsFirstGrantToItsSecondCostsSixRequests() throws InterruptedException {
+    void aLeaseFromItsFirstGrantToItsSecondCostsSevenRequests() throws InterruptedException {
         LeaseGuard first = acquire(KEY, 0);
-        requireSent(1, 1);
+        requireSent(1, 2); // the record, and the lowest term
         assertThat(provider.heartbeat(new Heartbeat(first, 1), T)).isInstanceOf(HeartbeatResult.StillHeld.class);
         requireSent(1, 0);
         assertThat(provider.heartbeat(new Heartbeat(first, 1), T)).isInstanceOf(HeartbeatResult.StillHeld.class);
@@ -76,14 +81,11 @@ class RequestCountTest {
 
     @Test
     void aReleasedKeyThatThisProviderHasNotSeenCostsTwo() throws InterruptedException {
-        try (WriteLeaseProvider other = Opened.provider(Opened.calmUri(proxy.address(), Opened.namespace()))) {
-            assertThat(other).isNotNull();
+        try (WriteLeaseProvider other =
+                Opened.provider(Opened.calmUri(Opened.sharedServer().address(), namespace))) {
+            other.release(new ReleaseRequest(KEY, acquire(other, KEY, 0).leaseId(), Optional.empty()), T);
         }
-        LeaseGuard first = acquire(KEY, 0);
-        provider.release(new ReleaseRequest(KEY, first.leaseId(), Optional.empty()), T);
-        String unseen = "unseen";
-        wire.reset();
-        acquire(unseen, 0);
+        acquire(KEY, 1);
         requireSent(1, 1);
     }
 }

@@ -124,6 +124,19 @@ class ZooKeeperRecordStoreTest {
         admin.create("/" + namespace + "/other", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         assertThat(store.keys("even/", T)).hasSize(20).allMatch(key -> key.startsWith("even/"));
         assertThat(store.keys("", T)).hasSize(40);
+        assertThat(store.scanKeys("", () -> T, nameless -> {})).containsExactlyInAnyOrderElementsOf(store.keys("", T));
+    }
+
+    @Test
+    void r13_4_eachDamagedRecordFailsWithItsOwnKey() throws Exception {
+        List<String> damaged = List.of("a", "b");
+        for (String key : damaged) {
+            admin.create(layout.pathOf(key), new byte[1], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        }
+        RecordedAnswers<Optional<Stored>> answers = new RecordedAnswers<>();
+        store.readAll(List.of("a", "b", "absent"), T, answers);
+        assertThat(damaged).allSatisfy(key -> assertThat(answers.failure(key)).hasMessageContaining("'" + key + "'"));
+        assertThat(answers.answer("absent")).isEmpty();
     }
 
     @Test

@@ -10,10 +10,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Revocation;
 import io.leasehold.LeaseRecord.Waiter;
+import io.leasehold.spi.CleanupProgress;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -41,6 +43,9 @@ public final class RecordCodec {
 
     /** Of a lease that a session keeps. A program that ignores the session would take the lease too early. */
     private static final int SCHEMA_WITH_SESSION = 2;
+
+    /** Of the cleanup, once it deletes raised terms. A program that ignores the store's lowest term would give such a key a lower token. */
+    private static final int SCHEMA_WITH_FORGOTTEN_TERMS = 3;
 
     private static final String SESSION = "|[0-9a-f]{32}#[0-9]{1,9}";
 
@@ -95,7 +100,7 @@ public final class RecordCodec {
      */
     private static void write(LeaseRecord record, JsonGenerator json) throws IOException {
         json.writeStartObject();
-        json.writeNumberField("schema", schema(record.session()));
+        json.writeNumberField("schema", schema(record));
         json.writeStringField("key", record.key());
         json.writeStringField("term", Long.toString(record.term()));
         if (record.grantedTerm() != record.term()) {
@@ -127,6 +132,10 @@ public final class RecordCodec {
             json.writeEndArray();
         }
         json.writeEndObject();
+    }
+
+    private static int schema(LeaseRecord record) {
+        return CleanupProgress.hasForgottenTerms(record) ? SCHEMA_WITH_FORGOTTEN_TERMS : schema(record.session());
     }
 
     private static int schema(String session) {
@@ -198,7 +207,12 @@ public final class RecordCodec {
         if (fields.has(LEGACY_KEY) && !fields.has("schema")) {
             return legacyRecord(key, fields, legacyTtl);
         }
-        int schema = schema(fields.textOr("session"));
+        int schema = key.equals(LeaseAdmin.CLEANUP)
+                ? schema(new LeaseRecord.Builder(key)
+                        .session(fields.textOr("session"))
+                        .attributes(fields.texts("attributes"))
+                        .build())
+                : schema(fields.textOr("session"));
         fields.requireSame(
                 "schema", Long.toString(schema), Long.toString(fields.integer("schema", 0, Integer.MAX_VALUE)));
         fields.requireSame("key", key, fields.text("key"));

@@ -5,6 +5,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /** Iterates over what a server lists in pages. Each page is read when somebody needs it. Used by one thread. */
 public final class Pages<T> implements Iterator<T> {
@@ -29,6 +33,11 @@ public final class Pages<T> implements Iterator<T> {
     /** Begins before the first page. */
     public Pages(Source<T> source) {
         this.source = source;
+    }
+
+    /** The elements that are left. The stream reads a page when somebody needs it. */
+    public Stream<T> stream() {
+        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(this, Spliterator.ORDERED), false);
     }
 
     /**

@@ -7,7 +7,9 @@ import static io.leasehold.recordstore.Bench.withTerm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.Capability;
 import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.TestStore.Fault;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
@@ -15,6 +17,7 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.Granted;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult.StillHeld;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A store that tells what a refused write met: a key not seen before is created before it is read. */
@@ -31,19 +34,28 @@ class CreateFirstTest {
         return bench.builder().createFirst().incarnation(incarnation).build();
     }
 
+    /** As all our stores that create first. Others read the lowest term before they write. */
+    private RecordStoreProvider forgetting() {
+        return bench.builder()
+                .createFirst()
+                .traits(ProviderTraits.of(Duration.ofMillis(1), Capability.FORGETS_KEYS))
+                .build();
+    }
+
     private static LeaseGuard granted(AcquireResult result) {
         assertThat(result).isInstanceOf(Granted.class);
         return ((Granted) result).guard();
     }
 
     @Test
-    void acquireOfAKeyNeverUsedIsOneWrite() throws Exception {
+    void acquireOfAKeyNeverUsedIsAReadOfTheLowestTermAndOneWrite() throws Exception {
         granted(bench.acquire(first, request("a", 0)));
-        assertThat(bench.store.callsSinceLast()).isEqualTo("0 reads, 1 writes");
+        assertThat(bench.store.callsSinceLast()).isEqualTo("1 reads, 1 writes");
     }
 
     @Test
     void acquireOfAHeldKeyNotSeenBeforeIsOneWriteThatIsRefused() throws Exception {
+        RecordStoreProvider first = forgetting();
         bench.grant(bench.a, "a");
         bench.store.callsSinceLast();
         assertThat(bench.acquire(first, request("b", 0))).isInstanceOf(AcquireResult.HeldByOther.class);
@@ -52,6 +64,7 @@ class CreateFirstTest {
 
     @Test
     void acquireOfAReleasedKeyNotSeenBeforeIsToldItsGenerationByTheRefusal() throws Exception {
+        RecordStoreProvider first = forgetting();
         bench.release(bench.a, bench.grant(bench.a, "a").leaseId());
         bench.store.callsSinceLast();
         assertThat(bench.acquire(first, request("b", 0))).isInstanceOf(AcquireResult.Spent.class);
@@ -65,6 +78,7 @@ class CreateFirstTest {
         AcquireRequest attempt = request("a", 0);
         bench.store.nextWrites(Fault.DROP_ANSWER);
         assertThatThrownBy(() -> {
+                    bench.store.nextRead(() -> null); // of the lowest term
                     bench.store.nextRead(() -> new IllegalStateException("no answer"));
                     bench.acquire(first, attempt);
                 })

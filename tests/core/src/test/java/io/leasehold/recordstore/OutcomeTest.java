@@ -52,6 +52,7 @@ class OutcomeTest {
     void r1_2_aRefusedWriteIsUnknownUntilTheRecordIsRead() {
         bench.store.nextWrites(Fault.DUPLICATE);
         bench.store.nextRead(() -> null);
+        bench.store.nextRead(() -> null); // of the lowest term
         bench.store.nextRead(() -> new LeaseUnavailableException("no answer"));
         assertThatThrownBy(() -> bench.acquire(bench.a, request("a", 0)))
                 .isInstanceOf(LeaseOutcomeUnknownException.class)
@@ -94,6 +95,7 @@ class OutcomeTest {
     void r1_2_anUnknownWriteWithoutAReadBackIsUnknown() {
         bench.store.nextWrites(Fault.DROP_ANSWER);
         bench.store.nextRead(() -> null);
+        bench.store.nextRead(() -> null); // of the lowest term
         bench.store.nextRead(() -> new LeaseUnavailableException("cut"));
         assertThatThrownBy(() -> bench.acquire(bench.a, request("a", 0)))
                 .isInstanceOf(LeaseOutcomeUnknownException.class)

@@ -19,8 +19,22 @@ class RequestCountTest {
 
     private final Bench bench = new Bench();
 
+    /** Leaves a free key of generation 1, which neither {@code a} nor {@code b} has seen. */
+    private void useKeyElsewhere() throws InterruptedException {
+        RecordStoreProvider other = bench.process();
+        bench.release(other, bench.grant(other, "other").leaseId());
+        bench.store.callsSinceLast();
+    }
+
+    @Test
+    void theFirstGrantOfAKeyAlsoReadsTheLowestTerm() throws Exception {
+        bench.grant(bench.a, "a");
+        assertThat(bench.store.callsSinceLast()).isEqualTo("2 reads, 1 writes");
+    }
+
     @Test
     void acquireOfAKeyNotSeenBeforeIsAReadAndAWrite() throws Exception {
+        useKeyElsewhere();
         bench.grant(bench.a, "a");
         assertThat(bench.store.callsSinceLast()).isEqualTo("1 reads, 1 writes");
     }
@@ -37,9 +51,10 @@ class RequestCountTest {
 
     @Test
     void acquireOfAKeyInspectedBeforeIsOneWrite() throws Exception {
+        useKeyElsewhere();
         bench.inspect(bench.a);
         bench.store.callsSinceLast();
-        granted(bench.acquire(bench.a, request("a", 0)));
+        granted(bench.acquire(bench.a, request("a", 1)));
         assertThat(bench.store.callsSinceLast()).isEqualTo("0 reads, 1 writes");
     }
 
@@ -65,10 +80,11 @@ class RequestCountTest {
 
     @Test
     void acquireOnAnOutdatedMemoryIsAWriteAReadAndAnswersFromTheRead() throws Exception {
+        useKeyElsewhere();
         bench.inspect(bench.b);
         bench.grant(bench.a, "a");
         bench.store.callsSinceLast();
-        assertThat(bench.acquire(bench.b, request("b", 0))).isInstanceOf(AcquireResult.HeldByOther.class);
+        assertThat(bench.acquire(bench.b, request("b", 1))).isInstanceOf(AcquireResult.HeldByOther.class);
         assertThat(bench.store.callsSinceLast()).isEqualTo("1 reads, 1 writes");
     }
 

@@ -30,7 +30,8 @@ final class ManyLeases {
             LeaseSpec spec = LeaseSpec.of("order/" + i)
                     .ttl(VirtualTime.seconds(scenario.ttl))
                     .minimumHold(VirtualTime.seconds(600 * scenario.minimumHold));
-            node.machine.task(i * scenario.roundTrip / 50, () -> acquire(spec));
+            node.machine.task(
+                    i * scenario.roundTrip / 50, () -> acquire(scenario.raisesLowestTerm ? spec.latestTerm() : spec));
         }
         node.machine.task(scenario.ttl * world.chance.among(0.25, 1), this::releaseHalf);
     }

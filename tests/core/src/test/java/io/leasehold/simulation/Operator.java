@@ -65,8 +65,20 @@ final class Operator {
 
     /** After a failover, the server may have lost it. */
     void repeatTerm() {
-        if (world.term() > 1) {
+        if (world.term() > 1 && world.scenario.raisesLowestTerm && !node.isOfRelease()) {
+            disturb(this::raiseLowestTerm);
+        } else if (world.term() > 1) {
             disturb(admin -> admin.publishTerm(World.KEY, world.term(), timeout));
+        }
+    }
+
+    private void raiseLowestTerm(LeaseAdmin admin) throws InterruptedException {
+        double start = world.time.now();
+        long lowest = admin.raiseLowestTerm(world.term(), timeout, unreadable -> {
+            throw unreadable;
+        });
+        if (!world.safety.wentBackSince(start) && !world.isMixed()) { // first grants of 1a1d4582 ignore it
+            world.safety.demandTerm(lowest);
         }
     }
 

@@ -35,6 +35,8 @@ class RareSchedulesTest {
             Mutant.TURN_COUNTED_FROM_ITS_NOTIFICATION, RareSchedulesTest::waiterIsPausedAcrossItsTurn,
             Mutant.WINDOW_COUNTED_FROM_THE_ANSWER, RareSchedulesTest::holderIsPausedBeforeTheAnswerToItsHeartbeat,
             Mutant.FIRST_GRANT_IGNORES_THE_CLEANUP, RareSchedulesTest::forgottenKeyIsUsedAgain,
+            Mutant.FIRST_GRANT_IGNORES_THE_LOWEST_TERM, world -> lowestTermIsRaised(world, "another key"),
+            Mutant.LOWEST_TERM_SKIPS_PRESENT_KEYS, world -> lowestTermIsRaised(world, World.KEY),
             Mutant.SESSION_NAMED_BEFORE_IT_EXISTS, RareSchedulesTest::observerSleepsThroughTheLifeOfASession,
             Mutant.MISSING_SESSION_COUNTS_AS_DEAD, RareSchedulesTest::livingSessionIsDeleted));
 
@@ -113,6 +115,13 @@ class RareSchedulesTest {
         world.time.pass(2 * TTL);
         assertThat(client.admin().forget("", Duration.ZERO, LONG).keys()).isOne();
         assertThat(world.node("second").client.tryAcquire(SPEC)).isPresent();
+    }
+
+    private static void lowestTermIsRaised(World world, String usedBefore) throws InterruptedException {
+        LeaseClient client = world.node("first").client;
+        client.tryAcquire(usedBefore).orElseThrow().release();
+        world.safety.demandTerm(client.admin().raiseLowestTerm(2, LONG, unreadable -> {}));
+        assertThat(world.node("second").client.tryAcquire(SPEC.latestTerm())).isPresent();
     }
 
     private static void livingSessionIsDeleted(World world) throws InterruptedException {

@@ -6,6 +6,7 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.spi.CleanupProgress;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -29,6 +30,10 @@ final class Safety {
     private final Map<String, Set<LeaseId>> granted = new HashMap<>();
     private final Set<String> deletedByHand = new HashSet<>();
 
+    /** The terms that were deleted with their records. */
+    private final Map<String, Long> forgottenTerms = new HashMap<>();
+
+    private long lowestTerm = 1;
     private double wentBackAt = -Scenario.FOREVER;
 
     /** A lease whose work has not ended. */
@@ -103,7 +108,14 @@ final class Safety {
         if (before.key().startsWith(LeaseAdmin.SESSIONS)) {
             return;
         }
-        if (after.term() < before.term()) {
+        LeaseRecord cleanup = world.server.record(LeaseAdmin.CLEANUP);
+        if (next.isEmpty()
+                && before.term() > 1
+                && before.term() <= cleanup.term()
+                && CleanupProgress.hasForgottenTerms(cleanup)) {
+            forgottenTerms.put(before.key(), before.term());
+            world.count("raised terms forgotten");
+        } else if (after.term() < before.term()) {
             world.fail(Check.TOKENS, "the term of %s fell to %d", after.key(), after.term());
         }
         if (!after.namesLease()
@@ -157,6 +169,10 @@ final class Safety {
         if (after.grantedTerm() < before.term()) {
             world.fail(Check.TOKENS, "%s was granted below term %d", key, before.term());
         }
+        long least = Math.max(lowestTerm, forgottenTerms.getOrDefault(key, 1L));
+        if (after.grantedTerm() < least) {
+            world.fail(Check.TOKENS, "%s was granted in term %d; the lowest is %d", key, after.grantedTerm(), least);
+        }
         if (givenUp.contains(id)) {
             world.fail(Check.RECORD, "%s was granted to %s, whose release was answered", key, id);
         }
@@ -178,6 +194,23 @@ final class Safety {
         wentBackAt = world.time.now();
         givenUp.clear();
         revocations.clear();
+        forgottenTerms.remove(key);
+        lowestTerm = 1; // until the operator has raised it again
+    }
+
+    boolean wentBackSince(double time) {
+        return wentBackAt >= time;
+    }
+
+    /** The operator has raised the lowest term of the store. */
+    void demandTerm(long term) {
+        lowestTerm = Math.max(lowestTerm, term);
+    }
+
+    /** Generations may come again. Only the term keeps the tokens apart. */
+    void restored() {
+        List.copyOf(granted.keySet()).forEach(this::wentBack);
+        highestGenerations.clear();
     }
 
     void deletedByHand(String key) {

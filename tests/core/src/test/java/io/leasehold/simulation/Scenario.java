@@ -62,6 +62,12 @@ final class Scenario {
     boolean hasOperator;
     List<Fault> faults = List.of();
 
+    /** Whether the operator raises terms for the whole store, and not for one key. */
+    boolean raisesLowestTerm;
+
+    /** Whether the store is lost in the end, and restored from a backup. */
+    boolean isRestored;
+
     static Scenario of(Chance chance) {
         Scenario scenario = new Scenario();
         scenario.chooseStore(chance);
@@ -124,6 +130,15 @@ final class Scenario {
         hasOperator = true;
         clockDrift = chance.among(0.08, 1.0 / 9);
         faults = List.of(Fault.DELETE_SESSIONS, Fault.STORM, Fault.STORM, Fault.STORM);
+    }
+
+    /** Adds the store's lowest term to all that was chosen. */
+    void addRestore(Chance chance) {
+        raisesLowestTerm = true;
+        otherLeases = Math.min(otherLeases, 20); // the operator writes them one after the other
+        isRestored = otherLeases == 0;
+        faults = new ArrayList<>(faults);
+        faults.add((int) chance.between(0, faults.size()), Fault.RAISE_TERM);
     }
 
     /** How long a key stays closed after the last heartbeat. */

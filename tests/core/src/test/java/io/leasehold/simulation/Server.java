@@ -167,6 +167,18 @@ final class Server {
         recent.removeIf(undo -> undo.key().equals(key));
     }
 
+    Map<String, Row> copy() {
+        return new LinkedHashMap<>(rows);
+    }
+
+    /** Another server takes its place, with these records. */
+    void replaceWith(Map<String, Row> copy) {
+        epoch++;
+        recent.clear();
+        rows.clear();
+        rows.putAll(copy);
+    }
+
     /** The server is down for a while, and comes back without the writes of the last {@code lost} seconds. Returns the keys that went back. */
     Set<String> restart(double down, double lost) {
         epoch++;

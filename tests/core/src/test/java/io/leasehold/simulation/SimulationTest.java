@@ -56,6 +56,8 @@ class SimulationTest {
                         "requests without an answer",
                         "leases that reached their limit",
                         "records deleted",
+                        "restores",
+                        "raised terms forgotten",
                         "writes of sessions",
                         "crashes that keep the epoch",
                         "joins beside the record");

@@ -58,7 +58,11 @@ final class World {
 
     static World of(long seed, List<ClientCode> code) {
         Chance chance = new Chance(seed);
-        return new World(Scenario.of(chance), chance, code);
+        Scenario scenario = Scenario.of(chance);
+        if (seed % 5 == 0) {
+            scenario.addRestore(chance);
+        }
+        return new World(scenario, chance, code);
     }
 
     /** A world of today's code for a directed test. */
@@ -84,11 +88,16 @@ final class World {
                 manyLeases.begin();
             }
             run(scenario.expiry() * (scenario.faults.isEmpty() ? 4 : chance.about(1)), 0);
+            Backup backup = new Backup(this);
             for (Fault fault : scenario.faults) {
                 if (failures.isEmpty()) {
                     fault.strike(this);
                     run(3 * scenario.expiry() + 5 * scenario.pause, 0);
                 }
+            }
+            if (failures.isEmpty() && scenario.isRestored && !hasReleasedClients()) {
+                backup.restore();
+                run(3 * scenario.expiry() + 5 * scenario.pause, 0);
             }
             if (failures.isEmpty()) {
                 end(manyLeases);
@@ -166,9 +175,10 @@ final class World {
     }
 
     private void checkLeftovers() {
+        long lowestTerm = server.record(LeaseAdmin.CLEANUP).term();
         List<String> records = server.keys("").stream()
                 .filter(key ->
-                        !key.equals(LeaseAdmin.CLEANUP) && server.record(key).term() == 1)
+                        !key.equals(LeaseAdmin.CLEANUP) && server.record(key).term() <= lowestTerm)
                 .toList();
         if (scenario.forgetsKeys && !records.isEmpty()) {
             fail(Check.LEFTOVERS, "%d records, such as %s", records.size(), server.record(records.get(0)));

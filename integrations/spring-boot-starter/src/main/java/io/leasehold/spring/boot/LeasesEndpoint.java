@@ -10,7 +10,9 @@ import io.leasehold.spring.LeaderOnlyBeans;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
@@ -46,10 +48,16 @@ final class LeasesEndpoint {
     @ReadOperation
     List<Held> leases() throws InterruptedException {
         Set<String> here = client.held().stream().map(Lease::key).collect(Collectors.toSet());
-        return client.admin().list("", TIMEOUT, unreadable -> {}).stream()
-                .filter(LeaseRecord::namesLease)
-                .map(record -> held(record, here.contains(record.key())))
-                .toList();
+        Map<String, Held> leases = new TreeMap<>();
+        client.admin()
+                .scan(
+                        "",
+                        TIMEOUT,
+                        (records, unreadable) -> records.stream()
+                                .filter(LeaseRecord::namesLease)
+                                .forEach(
+                                        record -> leases.put(record.key(), held(record, here.contains(record.key())))));
+        return List.copyOf(leases.values());
     }
 
     private static Held held(LeaseRecord record, boolean here) {
