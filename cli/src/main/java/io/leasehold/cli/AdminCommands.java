@@ -9,17 +9,15 @@ import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
-import io.leasehold.recordstore.json.RecordCodec;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -159,10 +157,13 @@ final class AdminCommands {
 
     @Command(
             name = "export",
-            header = "Write the records of all keys to FILE, to move them to another provider.",
+            header = "Write the records of all keys to FILE, as a backup or for another provider.",
             description = """
                     Applications can go on while this command runs. FILE has one record per line, in the format of \
-                    docs/RECORD.md. It contains keys and holders, but no credentials. The command never overwrites a file.""",
+                    docs/RECORD.md. It contains keys and holders, but no credentials. Its last line shows that it is \
+                    complete. The command never overwrites a file.
+
+                    If records are damaged, the command names them, writes all others, and exits with 65.""",
             footer = "  leasehold export leases.jsonl")
     static final class ExportCommand extends ProviderCommand {
 
@@ -178,20 +179,24 @@ final class AdminCommands {
             if (directory == null || !Files.isDirectory(directory)) {
                 throw new IllegalArgumentException("there is no directory for " + file + "; create it first");
             }
-            List<LeaseRecord> records;
-            try (LeaseClient client = open()) {
-                records = client.admin().list("", Duration.ofMinutes(10));
+            if (!Files.isWritable(directory)) {
+                throw new IllegalArgumentException("cannot write " + file + ": permission denied");
             }
-            Path draft = file.resolveSibling(file.getFileName() + ".part");
-            try (OutputStream lines = Files.newOutputStream(draft)) {
-                for (LeaseRecord record : records) {
-                    lines.write(RecordCodec.encode(record));
-                    lines.write('\n');
+            Export.Counts counts;
+            try (Export export = new Export(console, directory)) {
+                try (LeaseClient client = open()) {
+                    export.read(client);
                 }
+                counts = export.write(file);
             }
-            Path unused = Files.move(draft, file); // only a complete file gets the name
-            print("exported " + count(records.size()), Map.of("exported", records.size()));
-            return ExitCode.OK;
+            if (counts.unreadable() == 0) {
+                print("exported " + count(counts.exported()), Map.of("exported", counts.exported()));
+                return ExitCode.OK;
+            }
+            print(
+                    "exported " + count(counts.exported()) + "; " + counts.unreadable() + " more could not be read",
+                    counts);
+            return ExitCode.INVALID_RECORD;
         }
     }
 
@@ -199,11 +204,14 @@ final class AdminCommands {
             name = "import",
             header = "Take over the keys of an export. Their tokens go on growing.",
             description = """
-                    The old provider may have given more tokens after the export. So every key starts with a new term. The new \
-                    term must be higher than every term that was ever used. After the import, all holders must use this term \
-                    or a higher one (--term), also for keys that are not in FILE.
+                    The old provider may have given more tokens after the export. So the whole store gets a new lowest term, \
+                    which must be higher than every term that was ever used. It also holds for keys that are not in FILE. \
+                    After the import, holders need --term with this term, a higher one, or 'latest'.
 
-                    The import does not take over leases. Every holder must acquire its keys again.""",
+                    Stop the holders first: the import does not take over leases. It changes nothing if FILE is not complete, \
+                    or has a line of more than 64 KiB. You can repeat it.
+
+                    If records of the store are damaged, the command names them, imports all other keys, and exits with 65.""",
             footerHeading = "%nExample, if no holder has ever used --term:%n",
             footer = "  leasehold import leases.jsonl --term 2")
     static final class ImportCommand extends ProviderCommand {
@@ -219,21 +227,50 @@ final class AdminCommands {
         @Override
         public Integer call() throws IOException, InterruptedException {
             long newTerm = Arguments.term(term);
-            List<ImportFile.Key> keys = ImportFile.read(file); // all of them, before the first key is written
-            long highest = keys.stream().mapToLong(ImportFile.Key::term).max().orElse(0);
-            if (newTerm <= highest) {
-                throw new IllegalArgumentException(
-                        "--term is " + term + "; it must be above " + highest + ", the highest term in " + file);
-            }
-            try (LeaseClient client = open()) {
-                for (ImportFile.Key key : keys) {
-                    LeaseRecord unused = client.admin().publishTerm(key.name(), newTerm, TIMEOUT);
+            try (ImportFile content = new ImportFile(file)) {
+                try (Progress progress = new Progress(console, "checked")) {
+                    content.read(progress); // all of it, before the first key is written
+                }
+                if (newTerm <= content.highestTerm()) {
+                    throw new IllegalArgumentException("--term is " + term + "; it must be above "
+                            + content.highestTerm() + ", the highest term in " + file);
+                }
+                try (LeaseClient client = open()) {
+                    warnOfGaps(content, newTerm);
+                    Import run = new Import(console, client.admin(), newTerm);
+                    report(run, run.run(content.keys()), newTerm);
+                    return run.metDamage() ? ExitCode.INVALID_RECORD : ExitCode.OK;
                 }
             }
-            print(
-                    "imported " + count(keys.size()) + "; the lowest term is now " + term,
-                    Map.of("imported", keys.size()));
-            return ExitCode.OK;
+        }
+
+        private void warnOfGaps(ImportFile content, long newTerm) {
+            if (!content.isChecked()) {
+                console.tell(
+                        "warning: " + file
+                                + " cannot be checked: older exports and lists do not say whether they are complete",
+                        Map.of("warning", "UncheckedFile"));
+            }
+            content.unreadableKeys()
+                    .forEachRemaining(key -> console.tell(
+                            "warning: the record of '" + key + "' was damaged when " + file
+                                    + " was written; its tokens grow only if its term was below " + newTerm,
+                            Map.of("warning", "UnknownTerm", "key", key)));
+        }
+
+        private void report(Import run, OptionalLong lowestTerm, long newTerm) {
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("imported", run.imported());
+            String rest;
+            if (lowestTerm.isPresent()) {
+                fields.put("lowestTerm", lowestTerm.getAsLong());
+                rest = "the lowest term is now " + lowestTerm.getAsLong();
+            } else if (run.isRefused()) {
+                rest = "the store has a damaged record for each key of the file, so nothing was changed";
+            } else {
+                rest = "this provider has no lowest term, so holders of other keys must name term " + newTerm;
+            }
+            print("imported " + count(run.imported()) + "; " + rest, fields);
         }
     }
 }

@@ -6,27 +6,28 @@ import io.leasehold.Durations;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
-import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at all leases of a provider again and again, and remembers for an hour what changed between two looks. A look costs the same, however many
- * people see its result.
+ * Compares the looks at all leases of a provider, and remembers for an hour what changed between two of them. A look comes in pages, and may take
+ * long. It costs the same, however many people see its result.
  *
- * <p>One thread looks. Any thread may ask for the result.
+ * <p>One thread looks, see {@link StorePoller}. Any thread may ask for the result.
  */
 final class LeaseMonitor {
 
@@ -36,10 +37,16 @@ final class LeaseMonitor {
     /** How many changes are remembered: so many losses, and as many others. */
     static final int MAX_CHANGES = 1_000;
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SLOW = Duration.ofSeconds(10);
 
-    private Map<String, Seen> seen = Map.of();
+    /** Also of keys whose records are damaged now: they may be readable again. */
+    private final Map<String, Seen> seen = new HashMap<>();
+
+    private final Map<String, InvalidLeaseRecordException> unreadable = new HashMap<>();
+
+    /** The keys that the look under way has shown. */
+    private final Set<String> shown = new HashSet<>();
+
     private final Deque<Change> losses = new ArrayDeque<>();
     private final Deque<Change> others = new ArrayDeque<>();
 
@@ -47,9 +54,17 @@ final class LeaseMonitor {
     private final TreeMap<Long, Integer> lossesPerMinute = new TreeMap<>();
 
     private final Deque<Outage> outages = new ArrayDeque<>();
+
+    /** Of the first page of the last whole look, and of the look under way. */
     private long lastLookNanos;
-    private Result result = new Result(
-            List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(), Optional.empty(), Optional.empty());
+
+    private long lookNanos;
+    private boolean hasSeenAll;
+    private @Nullable Instant firstLook;
+    private @Nullable Instant lastLook;
+
+    /** Made when somebody asks for it. */
+    private @Nullable Result result;
 
     private @Nullable Instant running;
     private @Nullable Instant failingSince;
@@ -86,10 +101,22 @@ final class LeaseMonitor {
      * @param beatNanos the first look that showed its last heartbeat
      * @param beforeNanos the look before that one: the heartbeat was sent later
      * @param isLost whether the loss of this lease has been told
+     * @param readNanos the last look that showed it
      */
-    record Seen(LeaseRecord record, Instant since, long beatNanos, long beforeNanos, boolean isLost) {}
+    record Seen(
+            LeaseRecord record,
+            Instant since,
+            long beatNanos,
+            long beforeNanos,
+            boolean isLost,
+            Instant readAt,
+            long readNanos) {}
 
-    /** All that was known after the last look. */
+    /**
+     * All that was known after the last page.
+     *
+     * @param hasAllKeys false until the first look has ended
+     */
     record Result(
             List<Seen> keys,
             List<InvalidLeaseRecordException> unreadable,
@@ -98,16 +125,16 @@ final class LeaseMonitor {
             Map<Long, Integer> lossesPerMinute,
             List<Outage> outages,
             Optional<Instant> firstLook,
-            Optional<Instant> lastLook) {}
+            Optional<Instant> lastLook,
+            boolean hasAllKeys) {
 
-    /** Reads all records. If that fails, the next look tries again. */
-    void look(LeaseClient client, String prefix) throws InterruptedException {
-        begin(Instant.now());
-        List<InvalidLeaseRecordException> damaged = new ArrayList<>();
-        List<LeaseRecord> records = client.admin().list(prefix, TIMEOUT, damaged::add);
-        saw(records, damaged, Instant.now(), System.nanoTime());
+        /** A lease does not become overdue while other keys are read. */
+        RecordView view(Seen key, Instant now) {
+            return new RecordView(key.record(), now.minus(Duration.between(key.readAt(), lastLook.orElse(now))));
+        }
     }
 
+    /** The provider is asked for a page. */
     synchronized void begin(Instant now) {
         running = now;
     }
@@ -119,40 +146,64 @@ final class LeaseMonitor {
         }
         failure = why;
         running = null;
+        shown.clear();
     }
 
+    /** Takes some records of the look under way. */
     synchronized void saw(
             List<LeaseRecord> records, List<InvalidLeaseRecordException> damaged, Instant now, long nanos) {
-        outage(now).ifPresent(outages::addFirst);
-        running = null;
-        failingSince = null;
-        boolean isFirst = result.firstLook().isEmpty();
-        Map<String, Seen> next = new HashMap<>();
+        answered(now, nanos);
         for (LeaseRecord record : records) {
-            Seen before = seen.getOrDefault(
-                    record.key(), new Seen(LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false));
-            next.put(record.key(), isFirst ? found(record, now, nanos) : compare(before, record, now, nanos));
+            Seen before = seen.get(record.key());
+            if (before == null && hasSeenAll) {
+                before = new Seen(LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false, now, lastLookNanos);
+            }
+            seen.put(record.key(), before == null ? found(record, now, nanos) : compare(before, record, now, nanos));
+            unreadable.remove(record.key());
+            shown.add(record.key());
         }
-        List<Seen> readable = List.copyOf(next.values());
-        damaged.forEach(record -> Optional.ofNullable(seen.get(record.key()))
-                .ifPresent(before -> next.put(record.key(), before))); // it may be readable again
+        for (InvalidLeaseRecordException record : damaged) {
+            unreadable.put(record.key(), record);
+            shown.add(record.key());
+        }
+    }
+
+    /** The look has shown all keys. Those that it has not shown are deleted. */
+    synchronized void sawAll(Instant now, long nanos) {
+        answered(now, nanos);
         seen.forEach((key, before) -> {
-            if (!next.containsKey(key) && before.record().namesLease() && !before.isLost()) {
+            if (!shown.contains(key) && before.record().namesLease() && !before.isLost()) {
                 tell(now, Kind.DELETED, before.record(), "its record was deleted");
             }
         });
-        seen = next;
-        lastLookNanos = nanos;
+        seen.keySet().retainAll(shown);
+        unreadable.keySet().retainAll(shown);
+        shown.clear();
+        lastLookNanos = lookNanos;
+        hasSeenAll = true;
+    }
+
+    private void answered(Instant now, long nanos) {
+        outage(now).ifPresent(outages::addFirst);
+        running = null;
+        failingSince = null;
+        if (shown.isEmpty()) {
+            lookNanos = nanos;
+        }
+        firstLook = firstLook == null ? now : firstLook;
+        lastLook = now;
         forget(now.minus(MEMORY));
-        result = new Result(
-                readable,
-                List.copyOf(damaged),
-                List.copyOf(losses),
-                List.copyOf(others),
-                Map.copyOf(lossesPerMinute),
-                List.copyOf(outages),
-                Optional.of(result.firstLook().orElse(now)),
-                Optional.of(now));
+        result = null;
+    }
+
+    /** The keys that were held when they were last read, before that time. Those that were read longest ago come first. */
+    synchronized List<String> heldKeysReadBefore(long nanos, int count) {
+        return seen.values().stream()
+                .filter(key -> key.record().namesLease() && !key.isLost() && key.readNanos() - nanos < 0)
+                .sorted(Comparator.comparingLong(key -> key.readNanos() - nanos))
+                .limit(count)
+                .map(key -> key.record().key())
+                .toList();
     }
 
     /** What was lost before the first look is not told. */
@@ -160,7 +211,7 @@ final class LeaseMonitor {
         Duration left = Duration.between(now, record.expiresAt());
         boolean isLost = !new RecordView(record, now).state().equals("held");
         long beforeNanos = isLost ? nanos : nanos - record.lasts().minus(left).toNanos();
-        return new Seen(record, now, nanos, beforeNanos, isLost);
+        return new Seen(record, now, nanos, beforeNanos, isLost, now, nanos);
     }
 
     private Seen compare(Seen before, LeaseRecord record, Instant now, long nanos) {
@@ -187,8 +238,10 @@ final class LeaseMonitor {
                 record,
                 isSameLease && record.revoked().equals(old.revoked()) ? before.since() : now,
                 isSilent ? before.beatNanos() : nanos,
-                isSilent ? before.beforeNanos() : lastLookNanos,
-                isSameLease && isLost);
+                isSilent ? before.beforeNanos() : before.readNanos(),
+                isSameLease && isLost,
+                now,
+                nanos);
     }
 
     private static String token(LeaseRecord record) {
@@ -239,7 +292,7 @@ final class LeaseMonitor {
     private void tellTakenOver(Seen before, LeaseRecord record, Instant now, long nanos) {
         LeaseRecord old = before.record();
         long ttl = old.lasts().toNanos();
-        long silentAtLeast = lastLookNanos - before.beatNanos();
+        long silentAtLeast = before.readNanos() - before.beatNanos();
         if (nanos - before.beforeNanos() < ttl) {
             tell(now, Kind.RELEASED, old, "");
         } else if (silentAtLeast >= ttl / 2) {
@@ -289,6 +342,20 @@ final class LeaseMonitor {
     }
 
     synchronized Result result() {
+        if (result == null) {
+            result = new Result(
+                    seen.values().stream()
+                            .filter(key -> !unreadable.containsKey(key.record().key()))
+                            .toList(),
+                    List.copyOf(unreadable.values()),
+                    List.copyOf(losses),
+                    List.copyOf(others),
+                    Map.copyOf(lossesPerMinute),
+                    List.copyOf(outages),
+                    Optional.ofNullable(firstLook),
+                    Optional.ofNullable(lastLook),
+                    hasSeenAll);
+        }
         return result;
     }
 }

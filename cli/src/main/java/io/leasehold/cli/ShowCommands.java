@@ -1,19 +1,18 @@
 package io.leasehold.cli;
 
-import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
-import io.leasehold.cli.LeaseMonitor.Seen;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -22,7 +21,7 @@ import picocli.CommandLine.Parameters;
 /** The commands that show who holds what: {@code inspect}, {@code list}, {@code watch} and {@code top}. */
 final class ShowCommands {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
 
     private ShowCommands() {}
 
@@ -71,23 +70,18 @@ final class ShowCommands {
         private String prefix = "";
 
         @Override
-        public Integer call() throws InterruptedException {
-            List<InvalidLeaseRecordException> unreadable = new ArrayList<>();
-            List<RecordView> views = new ArrayList<>();
-            try (LeaseClient client = open()) {
-                Instant now = Instant.now();
-                client.admin()
-                        .list(prefix, TIMEOUT, unreadable::add)
-                        .forEach(record -> views.add(new RecordView(record, now)));
-            }
-            unreadable.forEach(record -> views.add(RecordView.of(record)));
-            if (json) {
-                views.forEach(view -> console.json(view.fields()));
-            } else {
-                List<List<String>> table = new ArrayList<>();
-                table.add(List.of("STATE", "TOKEN", "HOLDER", "KEY"));
-                views.forEach(view -> table.add(List.of(view.state(), view.token(), view.holder(), view.label())));
-                console.table(table);
+        public Integer call() throws IOException, InterruptedException {
+            try (Listing listing = new Listing(console, json)) {
+                try (LeaseClient client = open();
+                        Progress progress = new Progress(console, "read")) {
+                    client.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
+                        Instant now = Instant.now();
+                        records.forEach(record -> listing.add(new RecordView(record, now)));
+                        unreadable.forEach(damage -> listing.add(RecordView.of(damage)));
+                        progress.add(records.size());
+                    });
+                }
+                listing.print();
             }
             return ExitCode.OK;
         }
@@ -130,8 +124,9 @@ final class ShowCommands {
             name = "top",
             header = "Show the keys of a provider, and refresh the list.",
             description = """
-                    Keys that changed last come first. LASTS is the time until the lease ends if its holder does not extend \
-                    it, by the clock of this host. SINCE is the time since top saw the last grant or release.
+                    Held keys come first, and among keys of one state those that changed last. LASTS is the time until the \
+                    lease ends if its holder does not extend it, by the clock of this host. SINCE is the time since top saw \
+                    the last grant or release.
 
                     On a terminal, each list replaces the one before. Otherwise, and with --json, top prints one list below \
                     the other. Each refresh reads every key, so use --prefix if there are many.""",
@@ -165,44 +160,43 @@ final class ShowCommands {
                         "--rows is " + rows + " and --looks is " + looks + "; the minimum is 1");
             }
             try (LeaseClient client = client(uri).open()) {
-                LeaseMonitor monitor = new LeaseMonitor();
+                TopRows top = new TopRows(rows, Instant.now());
                 for (int look = 1; look <= looks && !console.isBroken(); look++) {
-                    monitor.look(client, prefix);
-                    show(monitor.result(), Instant.now());
+                    look(client, top);
                     if (look < looks) {
                         TimeUnit.NANOSECONDS.sleep(period.toNanos());
+                        top.beginNextLook(Instant.now());
                     }
                 }
                 return ExitCode.OK;
             }
         }
 
-        private void show(LeaseMonitor.Result result, Instant now) {
-            List<RecordView> unreadable =
-                    result.unreadable().stream().map(RecordView::of).toList();
-            List<Seen> latest = result.keys().stream()
-                    .sorted(Comparator.comparing(Seen::since)
-                            .reversed()
-                            .thenComparing(row -> row.record().key()))
-                    .limit(rows)
-                    .toList();
+        private void look(LeaseClient client, TopRows top) throws InterruptedException {
+            List<RecordView> unreadable = new ArrayList<>();
+            AtomicLong damaged = new AtomicLong();
+            client.admin().scan(prefix, PAGE_TIMEOUT, (records, damages) -> {
+                Instant now = Instant.now();
+                records.forEach(record -> top.add(new RecordView(record, now)));
+                damaged.addAndGet(damages.size());
+                damages.stream()
+                        .limit(Math.max(rows, TopRows.REMEMBERED) - unreadable.size())
+                        .forEach(damage -> unreadable.add(RecordView.of(damage)));
+            });
             if (json) {
-                latest.forEach(row -> console.json(new RecordView(row.record(), now).fields()));
+                top.first(rows).forEach(row -> console.json(row.view().fields()));
                 unreadable.forEach(view -> console.json(view.fields()));
-                return;
+            } else {
+                show(top, unreadable, top.keys() + damaged.get(), Instant.now());
             }
-            long held = result.keys().stream()
-                    .filter(row -> new RecordView(row.record(), now).state().equals("held"))
-                    .count();
+        }
+
+        private void show(TopRows top, List<RecordView> unreadable, long keys, Instant now) {
             console.line((Ansi.AUTO.enabled() ? CLEAR_SCREEN : "")
-                    + "%s  %d keys, %d held"
-                            .formatted(
-                                    now.truncatedTo(ChronoUnit.SECONDS),
-                                    result.keys().size() + unreadable.size(),
-                                    held));
+                    + "%s  %d keys, %d held".formatted(now.truncatedTo(ChronoUnit.SECONDS), keys, top.held()));
             List<List<String>> table = new ArrayList<>();
             table.add(List.of("STATE", "TOKEN", "HOLDER", "LASTS", "SINCE", "KEY"));
-            latest.forEach(row -> table.add(cells(row, now)));
+            top.first(rows).forEach(row -> table.add(cells(row, now)));
             unreadable.stream()
                     .limit(rows)
                     .forEach(view -> table.add(List.of(view.state(), "-", "-", "-", "-", view.label())));
@@ -210,10 +204,10 @@ final class ShowCommands {
             console.line("");
         }
 
-        private static List<String> cells(Seen row, Instant now) {
-            RecordView view = new RecordView(row.record(), now);
+        private static List<String> cells(TopRows.Row row, Instant now) {
+            RecordView view = row.view();
             String lasts = view.state().equals("held")
-                    ? seconds(Duration.between(now, row.record().expiresAt()))
+                    ? seconds(Duration.between(view.now(), view.record().expiresAt()))
                     : "-";
             String since = seconds(Duration.between(row.since(), now));
             return List.of(view.state(), view.token(), view.holder(), lasts, since, view.key());

@@ -7,6 +7,7 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
@@ -43,7 +44,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code leasehold ui}: a web page with all leases. One thread looks at the provider, as {@code leasehold top} does. The browsers ask only this
+ * {@code leasehold ui}: a web page with all leases. One thread looks at the provider. The browsers ask only this
  * process, and get the result of the last look.
  */
 @Command(
@@ -110,8 +111,13 @@ final class UiCommand extends ProviderCommand {
     private String prefix = "";
 
     @Option(names = "--every", paramLabel = "TIME", defaultValue = "2s", description = """
-            The time between two looks at the provider. Each look reads every key. Default: ${DEFAULT-VALUE}.""")
+            The shortest time between two looks at the provider. Each look reads every key. Default: ${DEFAULT-VALUE}.""")
     private Duration period = Duration.ZERO;
+
+    @Option(names = "--max-reads", paramLabel = "N", defaultValue = "2000", description = """
+            Read at most N records a second, and a twentieth of that while no browser is open. With many keys, a look then \
+            takes long, and held keys are read more often than the others. Default: ${DEFAULT-VALUE}.""")
+    private int maxReads;
 
     private final LeaseMonitor monitor = new LeaseMonitor();
     /** The whole header of a browser that may change leases. */
@@ -122,6 +128,11 @@ final class UiCommand extends ProviderCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         Arguments.requireAtLeast(Duration.ofMillis(100), "--every", period);
+        if (maxReads < 1) {
+            throw new IllegalArgumentException("--max-reads is " + maxReads + "; the minimum is 1");
+        }
+        StorePoller poller = new StorePoller(
+                monitor, period, maxReads, LeaseClock.system(), time -> TimeUnit.NANOSECONDS.sleep(time.toNanos()));
         authorization = Optional.ofNullable(tokenFile).map(UiCommand::authorization);
         String uri = resolve("", System.getenv());
         URI address = address(listen);
@@ -135,13 +146,13 @@ final class UiCommand extends ProviderCommand {
             names.addAll(List.of("localhost", address.getHost()));
             names.replaceAll(name -> name.toLowerCase(Locale.ROOT));
             providerName = ProviderSettings.parse(uri).toString();
-            server.createContext("/", exchange -> handle(exchange, client));
+            server.createContext("/", exchange -> handle(exchange, client, poller));
             server.setExecutor(threads);
             server.start();
             String url =
                     "http://" + address.getHost() + ":" + server.getAddress().getPort() + "/";
             print(url + " shows the leases; end it with Ctrl-C", Map.of("url", url));
-            lookUntilInterrupted(client);
+            lookUntilInterrupted(client, poller);
             return ExitCode.OK;
         } finally {
             server.stop(0);
@@ -187,11 +198,11 @@ final class UiCommand extends ProviderCommand {
     }
 
     /** A provider that is away does not end the command. A setting that cannot be right does. */
-    private void lookUntilInterrupted(LeaseClient client) throws InterruptedException {
+    private void lookUntilInterrupted(LeaseClient client, StorePoller poller) throws InterruptedException {
         boolean hasLooked = false;
         while (true) {
             try {
-                monitor.look(client, prefix);
+                poller.look(client, prefix);
                 hasLooked = true;
             } catch (RuntimeException e) {
                 RuntimeException cause = e.getCause() instanceof RuntimeException found ? found : e;
@@ -203,7 +214,7 @@ final class UiCommand extends ProviderCommand {
                 }
                 monitor.failed(message(e));
             }
-            TimeUnit.NANOSECONDS.sleep((hasLooked ? period : FIRST_PERIOD).toNanos());
+            poller.pause(hasLooked ? period : FIRST_PERIOD);
         }
     }
 
@@ -214,9 +225,9 @@ final class UiCommand extends ProviderCommand {
         }
     }
 
-    private void handle(HttpExchange exchange, LeaseClient client) throws IOException {
+    private void handle(HttpExchange exchange, LeaseClient client, StorePoller poller) throws IOException {
         try (exchange) {
-            Answer answer = answer(exchange, client);
+            Answer answer = answer(exchange, client, poller);
             HEADERS.forEach(exchange.getResponseHeaders()::set);
             exchange.getResponseHeaders().set("Content-Type", answer.type());
             byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
@@ -225,7 +236,7 @@ final class UiCommand extends ProviderCommand {
         }
     }
 
-    private Answer answer(HttpExchange exchange, LeaseClient client) throws IOException {
+    private Answer answer(HttpExchange exchange, LeaseClient client, StorePoller poller) throws IOException {
         String host = header(exchange, "Host");
         if (!isOurs(host)) {
             return new Answer(403, "'" + host + "' is no name of this page; if it should be, start it with --name");
@@ -235,6 +246,7 @@ final class UiCommand extends ProviderCommand {
         String file = request.equals("GET /") ? "ui.html" : request.replaceFirst("^GET /", "");
         try {
             if (request.equals("GET /leases")) {
+                poller.browserAsked();
                 Map<String, Object> leases = leases(query(exchange.getRequestURI()), Instant.now());
                 return new Answer(200, "application/json", Console.toJson(leases));
             } else if (request.equals("POST /revoke")) {
@@ -289,7 +301,7 @@ final class UiCommand extends ProviderCommand {
     private Map<String, Object> leases(Map<String, String> query, Instant now) {
         Result result = monitor.result();
         List<Row> rows = new ArrayList<>();
-        result.keys().forEach(seen -> rows.add(new Row(new RecordView(seen.record(), now), seen.since())));
+        result.keys().forEach(seen -> rows.add(new Row(result.view(seen, now), seen.since())));
         result.unreadable().forEach(record -> rows.add(new Row(RecordView.of(record), Instant.EPOCH)));
         String find = query.getOrDefault("find", "").toLowerCase(Locale.ROOT);
         List<Row> found =
@@ -317,6 +329,7 @@ final class UiCommand extends ProviderCommand {
         result.lastLook().ifPresent(last -> answer.put("lastLook", last));
         monitor.outage(now).ifPresent(outage -> answer.put("outage", outage));
         answer.put("keys", rows.size());
+        answer.put("hasAllKeys", result.hasAllKeys());
         answer.put("states", states);
         answer.put("found", chosen.size());
         answer.put(

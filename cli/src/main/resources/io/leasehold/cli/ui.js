@@ -222,7 +222,8 @@ function showRows() {
   if (focused !== document.activeElement && body.contains(focused)) focused.focus({ preventScroll: true });
 
   $('none').hidden = last.found > 0;
-  fill($('none'), !last.lastLook ? 'Waiting for the provider.' : last.keys === 0 ? 'No key was ever used.' : 'No key fits.');
+  fill($('none'), !last.lastLook ? 'Waiting for the provider.' : !last.hasAllKeys ? 'Still reading the keys.'
+    : last.keys === 0 ? 'No key was ever used.' : 'No key fits.');
   const hidden = last.found - last.leases.length;
   $('more').hidden = hidden <= 0;
   fill($('more'), 'Show more of ' + plural(last.found, 'key', 'keys'));
@@ -231,7 +232,8 @@ function showRows() {
 /** The texts that change by themselves, between two answers. */
 function showTimes() {
   if (!last) return;
-  fill($('updated'), last.lastLook ? plural(last.keys, 'key', 'keys') + ', updated at ' + clock(Date.parse(last.lastLook)) : '');
+  fill($('updated'), last.lastLook ? plural(last.keys, 'key', 'keys') + (last.hasAllKeys ? '' : ' so far')
+    + ', updated at ' + clock(Date.parse(last.lastLook)) : '');
   for (const row of rows.values()) {
     const lease = row.lease;
     const [, , , since, left] = row.children;
@@ -276,7 +278,7 @@ function showLease() {
   if (lease.reservedFor) facts.push(['Reserved for', lease.reservedFor]);
   if (lease.waiters) facts.push(['Waiting', lease.waiters.join('\n')]);
   if (lease.ttlMillis) facts.push(['Ttl', lease.ttlMillis / 1000 + ' s']);
-  if (lease.token) facts.push(['Token', lease.token.replace(/\b0+(?=\d)/g, '')]);
+  if (lease.token) facts.push(['Fencing token', lease.token.replace(/\b0+(?=\d)/g, '')]);
   for (const [name, value] of Object.entries(lease.attributes ?? {})) facts.push([name, value]);
   fill($('facts'), JSON.stringify(facts), () => facts.flatMap(([name, value]) =>
     [element('dt', '', foreign(name)), element('dd', '', foreign(value))]));

@@ -50,6 +50,7 @@ class LeaseMonitorTest {
                 List.of(),
                 START.plusSeconds(seconds),
                 Duration.ofSeconds(seconds).toNanos());
+        monitor.sawAll(START.plusSeconds(seconds), Duration.ofSeconds(seconds).toNanos());
         seconds += 2;
     }
 

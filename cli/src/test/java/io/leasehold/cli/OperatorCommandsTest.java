@@ -113,6 +113,18 @@ class OperatorCommandsTest {
     }
 
     @Test
+    void topShowsHeldKeysFirst() throws InterruptedException {
+        acquire("a").release();
+        try (Lease lease = acquire("b")) {
+            acquire("c").release();
+            assertThat(run("top", "--looks", "1", "--rows", "1").out())
+                    .contains("3 keys, 1 held")
+                    .containsPattern("held .* b\n")
+                    .doesNotContain("free");
+        }
+    }
+
+    @Test
     void forgetDeletesKeysThatNobodyUsesAndTheirTokensGoOn() throws InterruptedException {
         ManualClock longAgo = new ManualClock(); // its wall clock shows 2023
         try (LeaseClient earlier =

@@ -69,7 +69,7 @@ class RaftProcessTest {
         Invocation exported = Invocation.of("export", "--provider", group, file.toString());
         assertThat(exported.err()).isEmpty();
         assertThat(exported.out()).isEqualTo("exported 1 key\n");
-        assertThat(Files.readAllLines(file)).singleElement().asString().contains("\"key\":\"job\"");
+        assertThat(Files.readAllLines(file)).hasSize(3).element(1).asString().contains("\"key\":\"job\"");
         assertThat(token(group, "1").out()).endsWith("-00000000000000000002\n");
         assertThat(Invocation.of("export", "--provider", group, file.toString()).err())
                 .contains("an export never overwrites a file")

@@ -1,8 +1,12 @@
 package io.leasehold.compatibility;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,6 +46,17 @@ record Build(String classPath) {
         List<String> words = java(MAIN);
         words.addAll(List.of(arguments));
         return run(words);
+    }
+
+    /** Runs today's command without the start of a JVM. The command has no Java API. */
+    static Result inThisJvm(String... arguments) throws ReflectiveOperationException {
+        Method run = Class.forName(MAIN).getDeclaredMethod("run", String[].class, PrintStream.class, PrintStream.class);
+        run.setAccessible(true);
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int exitCode =
+                (int) run.invoke(null, arguments, new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8));
+        return new Result(exitCode, out.toString(UTF_8), err.toString(UTF_8));
     }
 
     static Result run(List<String> words) throws IOException, InterruptedException {

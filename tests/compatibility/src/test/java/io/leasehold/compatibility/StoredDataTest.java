@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.Fence;
+import io.leasehold.FencingToken;
+import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseFencedException;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
@@ -26,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What releases have stored opens whole, their gates stay closed to old tokens, and tokens go on growing. */
+/** What releases have stored opens whole, their gates stay closed to old tokens, and tokens go on growing, also after a move to files and back. */
 class StoredDataTest {
 
     private static final Set<String> IN_A_JVM = Set.of("file", "raft", "h2", "zookeeper", "dynamodb");
@@ -77,6 +81,44 @@ class StoredDataTest {
                     requireOnlyLaterTokensPass(JdbcFencingGate.on(connection), sample.fences(), next);
                 }
             }
+            if (sample.has(Sample.EXPORT)) {
+                String files = new FileStore(Files.createDirectory(work.resolve("moved"))).start();
+                move(uri, files, 8);
+                move(files, uri, 9);
+            }
+        }
+    }
+
+    /** All keys arrive. Tokens grow, also of a key that came after the export. */
+    private void move(String from, String to, long term) throws Exception {
+        String export = work.resolve("term-" + term + ".jsonl").toString();
+        Build.inThisJvm("export", "--provider", from, export).requireSuccess();
+        try (LeaseClient source = LeaseClient.open(from);
+                LeaseClient target = LeaseClient.open(to)) {
+            List<String> keys = source.admin().list("", Sample.TIMEOUT).stream()
+                    .map(LeaseRecord::key)
+                    .filter(key -> !key.equals(LeaseAdmin.CLEANUP))
+                    .toList();
+            String later = "after the export for term " + term;
+            Map<String, FencingToken> last = Map.of("orders", use(source, "orders"), later, use(source, later));
+
+            Build.Result imported = Build.inThisJvm("import", "--provider", to, "--term", "" + term, export);
+
+            assertThat(imported.requireSuccess()).contains("the lowest term is now " + term);
+            assertThat(imported.err()).isEmpty();
+            assertThat(target.admin().list("", Sample.TIMEOUT))
+                    .allMatch(record -> record.term() == term)
+                    .map(LeaseRecord::key)
+                    .containsAll(keys);
+            for (Map.Entry<String, FencingToken> key : last.entrySet()) {
+                assertThat(use(target, key.getKey())).as(key.getKey()).isGreaterThan(key.getValue());
+            }
+        }
+    }
+
+    private static FencingToken use(LeaseClient client, String key) throws InterruptedException {
+        try (Lease lease = client.acquire(LeaseSpec.of(key).latestTerm(), Sample.TIMEOUT)) {
+            return lease.token();
         }
     }
 
