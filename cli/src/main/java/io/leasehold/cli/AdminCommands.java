@@ -9,13 +9,16 @@ import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
+import io.leasehold.TextFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -171,7 +174,7 @@ final class AdminCommands {
         private Path file = Path.of("");
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
+        public Integer call() throws InterruptedException {
             if (Files.exists(file)) {
                 throw new IllegalArgumentException(file + " exists; an export never overwrites a file");
             }
@@ -188,6 +191,10 @@ final class AdminCommands {
                     export.read(client);
                 }
                 counts = export.write(file);
+            } catch (IOException e) {
+                return notWritten(e);
+            } catch (UncheckedIOException e) {
+                return notWritten(Objects.requireNonNull(e.getCause()));
             }
             if (counts.unreadable() == 0) {
                 print("exported " + count(counts.exported()), Map.of("exported", counts.exported()));
@@ -197,6 +204,13 @@ final class AdminCommands {
                     "exported " + count(counts.exported()) + "; " + counts.unreadable() + " more could not be read",
                     counts);
             return ExitCode.INVALID_RECORD;
+        }
+
+        private int notWritten(IOException cause) {
+            console.tell(
+                    file + " could not be written: " + TextFile.reason(cause),
+                    Map.of("error", "OutputFailed", "exitCode", ExitCode.OUTPUT_FAILED));
+            return ExitCode.OUTPUT_FAILED;
         }
     }
 
