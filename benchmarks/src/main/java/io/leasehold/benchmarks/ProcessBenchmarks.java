@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -108,6 +109,23 @@ record ProcessBenchmarks(Sampler sampler) {
         }
     }
 
+    /** How long nobody gets a lease after all members of a Raft group were killed and are started at once. */
+    List<Figure> raftRestarted(Server group) throws Exception {
+        try (LeaseClient client = LeaseClient.open(group.uri())) {
+            return sampler.measure(List.of(Contender.leasehold(group.uri())), sampler.pick(1, 5), ours -> {
+                group.processes().forEach(ServerProcess::kill);
+                long start = System.nanoTime();
+                List<CompletableFuture<Void>> members = group.processes().stream()
+                        .map(member -> CompletableFuture.runAsync(member::start, task -> new Thread(task).start()))
+                        .toList();
+                client.acquire(LockBenchmarks.newKey(), Duration.ofMinutes(2)).release();
+                double millis = (System.nanoTime() - start) / 1e6;
+                members.forEach(CompletableFuture::join);
+                return List.of(new Sample("restart of all members to the first grant", "ms", millis));
+            });
+        }
+    }
+
     /** Waits until one member leads and all others follow it. */
     private static ServerProcess awaitLeader(Server group) {
         ObjectMapper json = new ObjectMapper();
@@ -119,8 +137,8 @@ record ProcessBenchmarks(Sampler sampler) {
                 }
                 return all.stream()
                         .filter(member -> member.path("state").asText().equals("leading"))
-                        .filter(any -> all.stream()
-                                .allMatch(each -> each.path("appliedIndex").asLong() > 0))
+                        .filter(any ->
+                                all.stream().allMatch(each -> each.path("ready").asBoolean()))
                         .findFirst();
             };
             long pid = Awaitility.await("all members follow a leader")

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /**
  * Measures contenders in turn, round by round, in another order each time. If the machine is slow for a while, all of them are slow.
@@ -18,6 +19,9 @@ import java.util.Random;
 record Sampler(String suite, boolean quick) {
 
     private static final long SEED = 1;
+    private static final double STABLE_WITHIN = 0.1;
+    private static final int STABLE_WARM_UPS = 2;
+    private static final int MOST_WARM_UPS = 8;
 
     /** One value that was measured. */
     record Sample(String work, String unit, double value) {}
@@ -33,12 +37,26 @@ record Sampler(String suite, boolean quick) {
 
     /**
      * Measures after rounds that do not count: a JVM compiles what it runs often, and a library with more code would be measured half compiled. A quick run
-     * has no such rounds.
+     * has no such rounds. Raft members are JVMs too, and share the processors. So their suites repeat those rounds until the figures are stable.
      */
     List<Figure> measureWarm(List<Contender> contenders, int warmUps, int rounds, Measurement measurement)
             throws Exception {
-        List<Figure> unused = measure(contenders, pick(0, warmUps), measurement);
+        List<Figure> before = measure(contenders, pick(0, warmUps), measurement);
+        int stable = quick || !suite.startsWith("raft") ? STABLE_WARM_UPS : 0;
+        for (int done = 1; stable < STABLE_WARM_UPS && done < MOST_WARM_UPS; done++) {
+            List<Figure> now = measure(contenders, warmUps, measurement);
+            stable = isStable(before, now) ? stable + 1 : 0;
+            before = now;
+        }
         return measure(contenders, rounds, measurement);
+    }
+
+    /** Whether the median of each contender's first workload is about as it was. */
+    static boolean isStable(List<Figure> before, List<Figure> now) {
+        return IntStream.range(0, now.size())
+                .filter(i -> now.get(i).work().equals(now.get(0).work()))
+                .allMatch(i -> Math.abs(now.get(i).median() - before.get(i).median())
+                        <= STABLE_WITHIN * now.get(i).median());
     }
 
     List<Figure> measure(List<Contender> contenders, int rounds, Measurement measurement) throws Exception {

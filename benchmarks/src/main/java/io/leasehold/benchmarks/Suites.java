@@ -30,6 +30,7 @@ final class Suites {
             new Suite("file", 60, (sampler, setting) -> JvmBenchmarks.file(sampler)),
             new Suite("raft", 60, (sampler, setting) -> raftLeader(sampler, setting, 1)),
             new Suite("raft-3", 90, (sampler, setting) -> raftLeader(sampler, setting, 3)),
+            new Suite("raft-etcd", 240, Suites::raftBesideEtcd),
             new Suite("raft-client", 420, Suites::raftClient),
             new Suite("records", 300, Suites::records));
 
@@ -86,11 +87,28 @@ final class Suites {
             Contender jetcd = Rivals.jetcd(etcd.uri());
             List<Contender> keepingAlive = List.of(ours, Rivals.jetcdKeptAlive(etcd.uri()));
             List<Figure> figures = new ArrayList<>(locks.allInChildJvm(raft.uri()));
-            figures.addAll(locks.freeKey(LockBenchmarks.FREE_KEY + ", beside etcd of 3 members", List.of(ours, jetcd)));
+
             figures.addAll(processes.coldStart(List.of(ours, jetcd)));
             figures.addAll(processes.takeover(keepingAlive));
             figures.addAll(HeldKeyBenchmarks.measure(sampler, keepingAlive, MANY_KEYS, raft, etcd));
             figures.addAll(processes.raftLeaderKilled(raft));
+            return figures;
+        }
+    }
+
+    /** The same client on three of our members and on three of etcd. */
+    private static List<Figure> raftBesideEtcd(Sampler sampler, Map<String, String> setting) throws Exception {
+        LockBenchmarks locks = new LockBenchmarks(sampler);
+        try (Server raft = Server.raft(3);
+                Server etcd = Server.etcd(3)) {
+            setting.putAll(raft.setting());
+            setting.put("servers of the rival", etcd.setting().getOrDefault("servers", ""));
+            List<Contender> both = List.of(
+                    Contender.leasehold(raft.uri()),
+                    Contender.leasehold(etcd.uri()).as("leasehold on etcd", Figure.Role.RIVAL));
+            List<Figure> figures = new ArrayList<>(locks.manyKeys(both));
+            figures.addAll(locks.freeKey(LockBenchmarks.FREE_KEY, both));
+            figures.addAll(new ProcessBenchmarks(sampler).raftRestarted(raft));
             return figures;
         }
     }

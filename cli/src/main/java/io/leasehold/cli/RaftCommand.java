@@ -3,24 +3,22 @@ package io.leasehold.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.raft.RaftGroup;
 import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.member.RaftLeaseNode;
 import io.leasehold.raft.member.RaftNodeConfig;
 import io.leasehold.raft.member.RaftNotReadyException;
+import io.leasehold.raft.member.RaftRepair;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.StreamSupport;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,6 +39,9 @@ final class RaftCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
     private static final long LOOK_EVERY_MILLIS = 200;
+
+    /** Longer than an election. */
+    private static final Duration SERVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Console console;
 
@@ -66,7 +67,7 @@ final class RaftCommand {
 
     @Command(mixinStandardHelpOptions = true, header = "Show how each member is.", description = """
                     BEHIND is the number of log entries that a member still has to apply. CERTIFICATE is the last day of its \
-                    certificate.""")
+                    certificate. The exit code is 69 if the group cannot serve.""")
     int status(
             @Mixin GroupOption option,
             @Option(names = "--json", description = "Print one line of JSON for each member, with more fields.")
@@ -77,10 +78,12 @@ final class RaftCommand {
             throws InterruptedException {
         try (RaftGroup group = option.open()) {
             long start = System.nanoTime();
+            boolean serves = serves(group);
             GroupStatus status = GroupStatus.of(group.status(STATUS_TIMEOUT));
-            while (!status.isWhole()
+            while (!(serves && status.isWhole())
                     && Duration.ofNanos(System.nanoTime() - start).compareTo(wait) < 0) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_EVERY_MILLIS);
+                serves = serves(group);
                 status = GroupStatus.of(group.status(STATUS_TIMEOUT));
             }
             if (json) {
@@ -88,7 +91,20 @@ final class RaftCommand {
             } else {
                 console.table(status.table());
             }
+            if (!serves) {
+                throw new LeaseUnavailableException("the group cannot serve: no leader with a majority answers");
+            }
             return wait.isZero() || status.isWhole() ? ExitCode.OK : ExitCode.UNAVAILABLE;
+        }
+    }
+
+    /** A leader that has lost its majority goes on calling itself the leader for a while. A read needs the majority. */
+    private static boolean serves(RaftGroup group) {
+        try {
+            group.awaitLeader(SERVE_TIMEOUT);
+            return true;
+        } catch (LeaseUnavailableException e) {
+            return false;
         }
     }
 
@@ -183,15 +199,14 @@ final class RaftCommand {
     @Command(mixinStandardHelpOptions = true, header = "Add a member that runs with --join. It votes when it is ready.")
     void add(
             @Mixin GroupOption option,
-            @Parameters(paramLabel = "MEMBER", description = "id=host:port, with an id that was never used before.")
-                    String member)
+            @Parameters(paramLabel = "MEMBER", description = "id=host:port, as in its own --peers.") String member)
             throws InterruptedException {
         try (RaftGroup group = option.open()) {
             console.line(group.add(RaftMember.parse(member), TIMEOUT));
         }
     }
 
-    @Command(mixinStandardHelpOptions = true, header = "Remove member ID. Never use its id again.")
+    @Command(mixinStandardHelpOptions = true, header = "Remove member ID, unless the others would have no majority.")
     void remove(
             @Mixin GroupOption option, @Parameters(paramLabel = "ID", description = "The id of a member.") String id)
             throws InterruptedException {
@@ -207,6 +222,27 @@ final class RaftCommand {
         }
     }
 
+    @Command(
+            mixinStandardHelpOptions = true,
+            header = "Prepare a member whose data are damaged or lost to get them from its peers.",
+            description = """
+            Run it on the member's machine, as its user, with the options of 'raft start', while the member is stopped. The other \
+            members need a majority. Then start the member as usual. It keeps its id, and votes when it has caught up.""")
+    void restore(@Mixin RaftMemberOptions member) throws IOException, InterruptedException {
+        console.line(RaftRepair.restore(member.config(), TIMEOUT));
+    }
+
+    @Command(
+            mixinStandardHelpOptions = true,
+            header = "Make this member the only one of a group whose majority is lost for good.",
+            description = """
+            Stop all members that are left. Run it for one of them only, as its user, with the options of 'raft start'. Then start \
+            that member. Its tokens are above all earlier ones of the same term. For each further member, run 'raft restore', \
+            'raft start --join' and 'raft add'.""")
+    void recover(@Mixin RaftMemberOptions member) throws IOException {
+        console.line(RaftRepair.recover(member.config()));
+    }
+
     /** {@code leasehold raft start}. */
     @Command(
             name = "start",
@@ -219,26 +255,8 @@ final class RaftCommand {
 
         private static final Duration REPORT_PERIOD = Duration.ofSeconds(10);
 
-        @Option(names = "--config", paramLabel = "FILE", description = """
-                A file with lines of the form name=value. Options and environment variables override it. Default: \
-                $LEASEHOLD_RAFT_CONFIG.""")
-        private @Nullable Path file;
-
-        @Option(names = "--id", paramLabel = "ID", description = "The id of this member, as in --peers.")
-        private @Nullable String id;
-
-        @Option(names = "--peers", paramLabel = "LIST", description = "All members: id=host:port, separated by commas.")
-        private @Nullable String peers;
-
-        @Option(names = "--directory", paramLabel = "DIR", description = "The directory for the data of this member.")
-        private @Nullable String directory;
-
-        @Option(names = "--join", description = "Wait until 'leasehold raft add' adds this member to a running group.")
-        private boolean join;
-
-        @Option(names = "--set", paramLabel = "NAME=VALUE", description = """
-                Any other setting. You may repeat this option.""")
-        private Map<String, String> settings = new LinkedHashMap<>();
+        @Mixin
+        private RaftMemberOptions member = new RaftMemberOptions();
 
         private final Console console;
 
@@ -248,8 +266,9 @@ final class RaftCommand {
 
         @Override
         public Integer call() throws IOException, InterruptedException {
-            RaftNodeConfig config = config();
+            RaftNodeConfig config = member.config();
             try (RaftLeaseNode node = RaftLeaseNode.start(config)) {
+                Thread.setDefaultUncaughtExceptionHandler(Start::halt);
                 Runtime.getRuntime().addShutdownHook(new Thread(node::close, "leasehold-raft-end"));
                 console.line(
                         config + " runs, process " + ProcessHandle.current().pid());
@@ -264,19 +283,14 @@ final class RaftCommand {
             }
         }
 
-        private RaftNodeConfig config() {
-            Map<String, String> values = new LinkedHashMap<>(settings);
-            Optional.ofNullable(id).ifPresent(value -> values.put("id", value));
-            Optional.ofNullable(peers).ifPresent(value -> values.put("peers", value));
-            Optional.ofNullable(directory).ifPresent(value -> values.put("directory", value));
-            if (join) {
-                values.put("start", "join");
+        /** A member that has lost one of its threads would stay and serve nobody. A supervisor can start it again. */
+        private static void halt(Thread thread, Throwable failure) {
+            try {
+                LoggerFactory.getLogger(Start.class)
+                        .error("the member stops, because {} has failed", thread.getName(), failure);
+            } finally {
+                Runtime.getRuntime().halt(ExitCode.UNAVAILABLE);
             }
-            Map<String, String> environment = new HashMap<>(System.getenv());
-            if (file != null) {
-                environment.put(RaftNodeConfig.FILE_VARIABLE, file.toString());
-            }
-            return RaftNodeConfig.fromEnvironment(environment, values);
         }
 
         private void awaitReady(RaftLeaseNode node) throws InterruptedException {

@@ -179,7 +179,11 @@ public final class RaftGroup implements AutoCloseable {
         return operate(Operation.newBuilder().setAdd(member.toString()), timeout);
     }
 
-    /** Removes a member. Its id is never used again. */
+    /**
+     * Removes a member. May be repeated.
+     *
+     * @throws IllegalArgumentException if the id was never a member's, or if the others would have no majority that is ready
+     */
     public String remove(String id, Duration timeout) throws InterruptedException {
         return operate(Operation.newBuilder().setRemove(id), timeout);
     }
@@ -220,8 +224,12 @@ public final class RaftGroup implements AutoCloseable {
                         .map(changed -> RaftRecordStore.stored(changed).record()));
     }
 
-    /** Waits until a leader answers. The first request of a JVM loads gRPC, and that may take longer than a short lease lasts. */
-    void awaitLeader(Duration timeout) {
+    /**
+     * Waits until a leader with a majority answers a read.
+     *
+     * @throws LeaseUnavailableException if none does within the timeout
+     */
+    public void awaitLeader(Duration timeout) {
         try {
             execute("opening the group", Command.newBuilder().setRead(Read.getDefaultInstance()), timeout);
         } catch (InterruptedException e) {

@@ -74,6 +74,7 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
     public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         RaftGroup group = group(settings, context.clock());
         try {
+            // the first request of a JVM loads gRPC, and that may take longer than a short lease lasts
             group.awaitLeader(settings.get(CONNECT_TIMEOUT));
         } catch (RuntimeException e) {
             group.close();

@@ -58,9 +58,10 @@ final class Connections implements AutoCloseable {
                 .keepAliveTime(4 * Access.SHORTEST_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(2 * Access.SHORTEST_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
         config.tls().ifPresent(files -> network.sslContext(Access.http2(files.context(), ClientAuth.REQUIRE)));
-        ServerBuilder<?> process = InProcessServerBuilder.forName(inside).directExecutor();
+        ServerBuilder<?> process = InProcessServerBuilder.forName(inside);
         for (ServerBuilder<?> builder : List.<ServerBuilder<?>>of(network, process)) {
             Server server = builder.addService(service)
+                    .directExecutor() // the service leaves the thread of the network for what blocks
                     .intercept(new TellsMembers(node))
                     .intercept(Role.ofCallers(config.secrets()))
                     .addStreamTracerFactory(metrics.ofRequests())
@@ -115,6 +116,11 @@ final class Connections implements AutoCloseable {
     /** To another member, as a member. */
     ManagedChannel to(String address) {
         return toMembers.computeIfAbsent(address, channels::open);
+    }
+
+    /** After a failure, gRPC would wait up to two minutes before it looks whether the member is back. */
+    void failed(String address) {
+        to(address).resetConnectBackoff();
     }
 
     private void stopServing() {

@@ -2,25 +2,25 @@ package io.leasehold.raft.member;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
-import static java.util.concurrent.TimeUnit.SECONDS;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.Durations;
 import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.member.RatisStateMachine.Answers;
 import io.leasehold.raft.protocol.Answer;
 import io.leasehold.raft.protocol.Command;
 import io.leasehold.raft.protocol.Entry;
-import io.leasehold.raft.protocol.Letter;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -29,14 +29,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import org.apache.ratis.RaftConfigKeys;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -53,15 +53,13 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
-import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.JavaUtils;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.SizeInBytes;
-import org.apache.ratis.util.TimeDuration;
+import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,22 +68,29 @@ import org.slf4j.LoggerFactory;
  * The consensus library, as this member uses it: a log that a majority keeps on disk, and a say in who leads and who belongs to the group.
  *
  * <p>The library closes itself for good after a long pause of the JVM; then this starts a new one on the same directory. After an error of
- * the disk, or if the library cannot be started again and again, the member stays dead and says why.
+ * the disk, or if the library closes itself again and again, the member stays dead and says why.
  *
  * <p>What the futures of this class do next must not block: the library may complete them while it holds its locks.
  */
 final class Consensus implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Consensus.class);
-    static final SizeInBytes LARGEST_ENTRY = SizeInBytes.valueOf("1MB");
     private static final Duration LONGEST_CLOSE = Duration.ofSeconds(10);
     private static final Duration LONGEST_SNAPSHOT = Duration.ofMinutes(10);
     private static final long LOOK_EVERY_MILLIS = 200;
-    private static final int MOST_FAILED_STARTS = 50;
+
+    /** A library that closes itself more often in {@link #RESTART_PERIOD} has a fault that a restart does not mend. */
+    private static final int MOST_RESTARTS = 5;
+
+    private static final Duration RESTART_PERIOD = Duration.ofMinutes(5);
 
     private final RaftNodeConfig config;
+    private final Layout layout;
+    private final Checkpoints checkpoints;
+    private final Admission admission;
     private final RecordTable table;
     private final Expiries expiries;
+    private final Peers peers;
     private final RatisTransport transport;
     private final Runnable onChange;
     private final RaftGroupId group;
@@ -95,112 +100,75 @@ final class Consensus implements AutoCloseable {
     private final AtomicReference<@Nullable String> dead = new AtomicReference<>();
     private final ScheduledExecutorService keeper =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("leasehold-raft-keeper", true));
+    private final Set<String> everVoters = ConcurrentHashMap.newKeySet();
+    private final List<Timestamp> restarts = new ArrayList<>();
     private volatile Library library;
     private volatile Voters voters = new Voters(null, List.of());
-    private int failedStarts;
 
-    /** A server of the library, its part for this group, and what collects commands for it. */
+    /** A server of the library, its part for this group, and what brings it commands and letters. */
     private record Library(
-            RaftServer server, RaftServer.Division division, RatisStateMachine state, GroupCommit commit) {}
+            RaftServer server,
+            RaftServer.Division division,
+            RatisStateMachine state,
+            GroupCommit commit,
+            Inbox inbox) {}
 
     private record Voters(@Nullable RaftConfiguration configuration, List<RaftMember> members) {}
 
     /**
-     * Does not take part yet.
+     * Checks the directory, and asks the other members whether it has lost something. Does not take part yet.
      *
      * @param onChange runs when the leader or the members may have changed. As the library does not tell that there is no leader, it also runs
      *     several times a second
+     * @throws IllegalStateException if the directory is damaged or has lost something
      */
-    Consensus(RaftNodeConfig config, RecordTable table, Expiries expiries, Connections connections, Runnable onChange)
+    Consensus(
+            RaftNodeConfig config,
+            Identity identity,
+            RecordTable table,
+            Expiries expiries,
+            Peers peers,
+            Runnable onChange)
             throws IOException {
-        ExitUtils.disableSystemExit(); // the library would end the JVM when its log breaks
         this.config = config;
+        this.layout = Layout.of(config);
+        this.checkpoints = new Checkpoints(layout);
+        this.admission = new Admission(config, identity, StoredLog.check(layout, checkpoints), table);
+        peers.vouch(config.peers()).forEach((peer, known) -> admission.requireWhole(peer.id(), known));
         this.table = table;
         this.expiries = expiries;
-        this.transport = new RatisTransport(config, connections);
+        this.peers = peers;
+        this.transport = new RatisTransport(config, peers.connections(), admission, this);
         this.onChange = onChange;
-        this.group = groupId(config);
+        this.group = RaftGroupId.valueOf(layout.group());
         this.self = RaftPeerId.valueOf(config.self().id());
         this.library = open();
     }
 
-    /** Where the library keeps a directory for each group, with the group's id as its name. */
-    static Path storage(RaftNodeConfig config) {
-        return config.directory().resolve("log");
-    }
-
-    static RaftGroupId groupId(RaftNodeConfig config) {
-        return RaftGroupId.valueOf(
-                UUID.nameUUIDFromBytes(config.get(RaftNodeConfig.GROUP).getBytes(StandardCharsets.UTF_8)));
-    }
-
     private Library open() throws IOException {
-        RatisStateMachine state = new RatisStateMachine(table, this);
+        RatisStateMachine state = new RatisStateMachine(layout, table, this);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(self)
                 .setGroup(RaftGroup.valueOf(group, peers(config.founders())))
-                .setProperties(properties())
+                .setProperties(RatisSettings.of(config))
                 .setParameters(transport.parameters())
                 .setStateMachine(state)
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
-        return new Library(server, server.getDivision(group), state, new GroupCommit(this::propose));
-    }
-
-    private RaftProperties properties() {
-        RaftProperties all = new RaftProperties();
-        RaftConfigKeys.Rpc.setType(all, new RatisTransport.Type());
-
-        long least = config.get(RaftNodeConfig.ELECTION_TIMEOUT).toMillis();
-        RaftServerConfigKeys.Rpc.setTimeoutMin(all, TimeDuration.valueOf(least, MILLISECONDS));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(all, TimeDuration.valueOf(2 * least, MILLISECONDS));
-        // a new group has no leader to wait for
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(all, TimeDuration.valueOf(50, MILLISECONDS));
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(all, TimeDuration.valueOf(150, MILLISECONDS));
-        RaftServerConfigKeys.Rpc.setSlownessTimeout(all, TimeDuration.valueOf(10, SECONDS));
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-                all, TimeDuration.valueOf(RaftNodeConfig.STEP_DOWN_AFTER * least, MILLISECONDS));
-        // a member that is added must make progress in this time, also on a busy machine
-        RaftServerConfigKeys.setStagingTimeout(all, TimeDuration.valueOf(10, SECONDS));
-        // after a longer pause of the JVM the library closes itself for good, and the member starts a new one
-        RaftServerConfigKeys.setCloseThreshold(
-                all,
-                TimeDuration.valueOf(config.get(RaftNodeConfig.LONGEST_PAUSE).toMillis(), MILLISECONDS));
-        // nobody sends an entry twice, so the library need not remember its answers
-        RaftServerConfigKeys.RetryCache.setExpiryTime(all, TimeDuration.valueOf(1, SECONDS));
-
-        RaftServerConfigKeys.setStorageDir(all, List.of(storage(config).toFile()));
-        RaftServerConfigKeys.setStorageFreeSpaceMin(all, SizeInBytes.valueOf("16MB"));
-        RaftServerConfigKeys.Log.setSegmentSizeMax(all, SizeInBytes.valueOf("8MB"));
-        RaftServerConfigKeys.Log.setWriteBufferSize(all, SizeInBytes.valueOf("2MB"));
-        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(all, LARGEST_ENTRY);
-        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(all, LARGEST_ENTRY);
-        // an entry is forced to the disk before it is acknowledged
-        RaftServerConfigKeys.Log.setUnsafeFlushEnabled(all, false);
-        RaftServerConfigKeys.Log.setAsyncFlushEnabled(all, false);
-        // only the library's own reads need it, and it doubles the writes to the disk
-        RaftServerConfigKeys.Log.setLogMetadataEnabled(all, false);
-        RaftServerConfigKeys.Log.setCorruptionPolicy(all, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-        // the others drop their logs although a member is down
-        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(all, true);
-        RaftServerConfigKeys.Log.setPurgeGap(all, 256);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(all, config.get(RaftNodeConfig.RETAINED_ENTRIES));
-
-        RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(all, true);
-        RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(all, config.get(RaftNodeConfig.SNAPSHOT_EVERY));
-        RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(all, false);
-        RaftServerConfigKeys.Snapshot.setCreationGap(all, 1);
-        RaftServerConfigKeys.Snapshot.setRetentionFileNum(all, 2);
-        return all;
+        RaftServer.Division division = server.getDivision(group);
+        return new Library(
+                server, division, state, new GroupCommit(this::propose), new Inbox(this, admission, server, division));
     }
 
     private static List<RaftPeer> peers(List<RaftMember> members) {
-        return members.stream()
-                .map(member -> RaftPeer.newBuilder()
-                        .setId(member.id())
-                        .setAddress(member.address())
-                        .build())
-                .toList();
+        return members.stream().map(Consensus::peer).toList();
+    }
+
+    static RaftPeer peer(RaftMember member) {
+        return RaftPeer.newBuilder()
+                .setId(member.id())
+                .setAddress(member.address())
+                .build();
     }
 
     /** Takes part. */
@@ -219,16 +187,27 @@ final class Consensus implements AutoCloseable {
             Throwable reason = JavaUtils.unwrapCompletionException(e);
             throw new IOException("member " + self + " cannot start: " + reason.getMessage(), reason);
         }
+        Disk.sync(layout.ofGroup());
+        Disk.sync(layout.storage());
+        Disk.sync(layout.directory());
     }
 
     /** The executor would not tell of an exception, and never call this again. */
     private void keepRunning() {
         try {
             onChange.run();
-            if (dead.get() == null && !isAlive()) {
+            if (dead.get() != null) {
+                return;
+            }
+            if (isAlive()) {
+                admission.completeIfCaughtUp();
+                RaftLog log = division().getRaftLog();
+                long committed = log.getLastCommittedIndex(); // first: a new leader may truncate what is only fsynced
+                checkpoints.saveCommitted(Math.min(committed, log.getFlushIndex()));
+            } else {
                 startAgain();
             }
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             fail(e);
         }
     }
@@ -238,25 +217,37 @@ final class Consensus implements AutoCloseable {
                 && library.division().getInfo().isAlive();
     }
 
-    private void startAgain() {
+    private void startAgain() throws IOException {
+        requireNotRemoved();
+        restarts.removeIf(restart -> restart.elapsedTimeMs() > RESTART_PERIOD.toMillis());
+        restarts.add(Timestamp.currentTime());
+        if (restarts.size() > MOST_RESTARTS) {
+            throw new IllegalStateException("its consensus library has closed itself " + restarts.size()
+                    + " times within " + Durations.text(RESTART_PERIOD));
+        }
         LOG.warn(
                 "the consensus library of member {} has closed itself, as after a long pause; it is started anew",
                 self);
-        try {
-            closeServer();
-            library = open();
-            startServer();
-            failedStarts = 0;
-        } catch (IOException | RuntimeException e) {
-            failedStarts++;
-            LOG.error("member {} cannot be started anew", self, e);
-            if (failedStarts == MOST_FAILED_STARTS) {
-                fail(new IllegalStateException(
-                        "its consensus library closed itself and cannot be started anew: " + e.getMessage(), e));
-            }
-        }
+        closeServer();
+        StoredLog unused = StoredLog.check(layout, checkpoints);
+        library = open();
+        startServer();
         if (dead.get() != null) {
             closeServer();
+        }
+    }
+
+    /** The library closes itself when it is not among the members. It may also have caught up only to a time before it was added. */
+    private void requireNotRemoved() {
+        Set<RaftMember> known = new HashSet<>(voters());
+        known.addAll(config.peers());
+        for (JsonNode status : peers.status(known).values()) {
+            if (Peers.leads(status)
+                    && status.path("voters")
+                            .valueStream()
+                            .noneMatch(voter -> voter.asText().startsWith(self + "="))) {
+                throw new IllegalStateException("it was removed from the group");
+            }
         }
     }
 
@@ -273,9 +264,56 @@ final class Consensus implements AutoCloseable {
 
     /** Ends the member for good. The first reason counts. Does not block. */
     void fail(Throwable reason) {
-        if (dead.compareAndSet(null, String.valueOf(reason.getMessage()))) {
-            LOG.error("member {} stops: {}", self, reason.getMessage());
-            Threads.start("stop", this::closeServer);
+        String why = reason instanceof Error || reason.getMessage() == null ? reason.toString() : reason.getMessage();
+        if (dead.compareAndSet(null, why)) {
+            LOG.error("member {} stops: {}", self, why);
+            Threads.start("stop", () -> {
+                try {
+                    closeServer();
+                } catch (IllegalStateException e) {
+                    LOG.warn("{}", e.getMessage());
+                }
+            });
+        }
+    }
+
+    /** A write to the disk. */
+    interface Write {
+        void run() throws IOException;
+    }
+
+    /** After a failed write, nobody knows what the disk has. An interrupt only says that the writer is not needed any more. */
+    void orFail(Write write) throws IOException {
+        try {
+            write.run();
+        } catch (IOException | IllegalStateException e) {
+            if (!Thread.currentThread().isInterrupted()) {
+                fail(e);
+            }
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Makes the present Raft term and vote outlast a loss of power. */
+    void saveVote() throws IOException {
+        orFail(() -> checkpoints.saveVote(
+                division().getRaftStorage().getMetadataFile().getMetadata()));
+    }
+
+    /** The library has renamed a snapshot of the leader into place. */
+    void saveSnapshot() throws IOException {
+        orFail(() -> Disk.sync(layout.ofGroup()));
+        saveVote();
+    }
+
+    /** Stops the member if a snapshot that still exists is damaged. */
+    void verify(SnapshotFile snapshot) throws IOException {
+        try {
+            snapshot.verify();
+        } catch (DamagedFileException e) {
+            if (Files.exists(snapshot.path())) {
+                fail(e);
+            }
         }
     }
 
@@ -286,18 +324,46 @@ final class Consensus implements AutoCloseable {
 
     /** The library tells whether this member leads, and has applied an entry of its own term. */
     void leads(boolean now) {
+        try {
+            if (now) {
+                admission.elected();
+            }
+        } catch (IOException | IllegalStateException e) {
+            fail(e);
+        }
         expiries.lead(now);
         onChange.run();
     }
 
-    /** The library tells of another leader, or of other members. */
+    /** The library tells of another leader. */
     void changed() {
         onChange.run();
     }
 
-    /** Gives a message of another member to the library. Blocks. */
-    Letter receive(Letter letter) throws IOException {
-        return RatisTransport.receive(library.server(), letter);
+    /** The library has stored an entry that names the members. */
+    void configured(LogEntryProto entry) {
+        entry.getConfigurationEntry()
+                .getPeersList()
+                .forEach(peer -> everVoters.add(peer.getId().toStringUtf8()));
+        try {
+            orFail(() -> checkpoints.saveMembers(entry));
+        } catch (IOException e) {
+            LOG.debug("the members were not saved", e);
+        }
+        onChange.run();
+    }
+
+    /** Whether a member was among the voters since this one has started. */
+    boolean hasVoted(String id) {
+        return everVoters.contains(id);
+    }
+
+    Inbox inbox() {
+        return library.inbox();
+    }
+
+    Admission admission() {
+        return admission;
     }
 
     /** Carries out a command if this member leads, as {@link GroupCommit#submit} says. */
@@ -317,7 +383,8 @@ final class Consensus implements AutoCloseable {
                 .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry.toByteArray())))
                 .setType(RaftClientRequest.writeRequestType())
                 .build();
-        return succeeded(() -> library.server().submitClientRequestAsync(request))
+        // the server would pass the request to another thread, and wait for that
+        return succeeded(() -> ((RaftClientAsynchronousProtocol) division()).submitClientRequestAsync(request))
                 .thenApply(reply -> ((Answers) reply.getMessage()).answers())
                 .exceptionallyCompose(failure ->
                         CompletableFuture.failedFuture(classified(JavaUtils.unwrapCompletionException(failure))));
@@ -342,7 +409,7 @@ final class Consensus implements AutoCloseable {
                     .thenCompose(reply -> reply.isSuccess()
                             ? CompletableFuture.completedFuture(reply)
                             : CompletableFuture.failedFuture(reply.getException()));
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -354,11 +421,12 @@ final class Consensus implements AutoCloseable {
         return succeeded(() -> library.server().transferLeadershipAsync(request));
     }
 
-    /** Adds or sets members that vote. New ones get the log first. */
-    CompletableFuture<?> configure(SetConfigurationRequest.Mode mode, List<RaftMember> members) {
+    /** Sets the members that vote, unless somebody has changed them meanwhile. New ones get the log first. */
+    CompletableFuture<?> configure(List<RaftMember> present, List<RaftMember> members) {
         SetConfigurationRequest.Arguments arguments = SetConfigurationRequest.Arguments.newBuilder()
                 .setServersInNewConf(peers(members))
-                .setMode(mode)
+                .setServersInCurrentConf(peers(present))
+                .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                 .build();
         SetConfigurationRequest request =
                 new SetConfigurationRequest(client, self, group, calls.incrementAndGet(), arguments);
@@ -389,7 +457,7 @@ final class Consensus implements AutoCloseable {
 
     /** Whether this member leads and has applied an entry of its own term. */
     boolean isReady() {
-        return division().getInfo().isLeaderReady();
+        return division().getInfo().isLeaderReady() && admission.isComplete() && dead.get() == null;
     }
 
     /** The id of the leader, as far as this member knows. */
@@ -457,9 +525,14 @@ final class Consensus implements AutoCloseable {
 
     /** The library waits for its threads without a limit: it does so on a thread of its own, and this waits for a while. */
     private void closeServer() {
-        RaftServer server = library.server();
+        Library closing = library;
         FutureTask<Void> ending = new FutureTask<>(() -> {
-            server.close();
+            closing.server().close();
+            // returns at once if the library has begun by itself
+            while (closing.server().getLifeCycleState() == LifeCycle.State.CLOSING
+                    || closing.division().getInfo().getLifeCycleState() == LifeCycle.State.CLOSING) {
+                MILLISECONDS.sleep(LOOK_EVERY_MILLIS);
+            }
             return null;
         });
         Threads.start("close", ending);

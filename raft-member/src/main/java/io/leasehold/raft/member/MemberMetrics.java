@@ -35,6 +35,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -259,6 +260,12 @@ final class MemberMetrics {
     /** One method carries all commands, so it says which one this thread serves. */
     static void serves(Command command) {
         REQUEST.get().kind = command.getKindCase().name();
+    }
+
+    /** Measures a letter of a stream as one that comes by itself. The result is told whether it was answered. */
+    Consumer<Boolean> beginAppend() {
+        Request request = new Request("Consensus");
+        return isAnswered -> request.streamClosed(isAnswered ? Status.OK : Status.UNAVAILABLE);
     }
 
     private final class Request extends ServerStreamTracer {

@@ -1,10 +1,10 @@
 package io.leasehold.raft.member;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.leasehold.LeaseSpec;
-import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.protocol.Answer;
 import io.leasehold.raft.protocol.Command;
 import io.leasehold.raft.protocol.Event;
@@ -19,12 +19,9 @@ import io.leasehold.raft.protocol.VouchAnswer;
 import io.leasehold.raft.protocol.VouchRequest;
 import io.leasehold.raft.protocol.WatchOrder;
 import io.leasehold.recordstore.json.RecordCodec;
-import java.io.IOException;
-import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.apache.ratis.protocol.SetConfigurationRequest.Mode;
 import org.apache.ratis.util.JavaUtils;
 
 /** Serves the requests of clients, operators and other members. What is malformed or too large is refused before it gets into the log. */
@@ -33,18 +30,23 @@ final class MemberService extends MemberGrpc.MemberImplBase {
     private static final int LONGEST_MAILBOX = 64;
     private static final int MOST_KEYS_READ = 256;
     private static final int MOST_KEYS_LISTED = 1_000;
-    private static final Duration LONGEST_OPERATION = Duration.ofMinutes(5);
 
     private final Consensus consensus;
-    private final RecordTable table;
+    private final Operations operations;
     private final Watches watches;
+    private final MemberMetrics metrics;
     private final Supplier<String> status;
+    private final Executor blocking;
 
-    MemberService(Consensus consensus, RecordTable table, Watches watches, Supplier<String> status) {
-        this.consensus = consensus;
-        this.table = table;
+    /** All requests arrive on a thread of the network. The executor runs what must not hold that up. */
+    MemberService(
+            Operations operations, Watches watches, MemberMetrics metrics, Supplier<String> status, Executor blocking) {
+        this.consensus = operations.consensus();
+        this.operations = operations;
         this.watches = watches;
+        this.metrics = metrics;
         this.status = status;
+        this.blocking = blocking;
     }
 
     @Override
@@ -138,14 +140,15 @@ final class MemberService extends MemberGrpc.MemberImplBase {
 
     @Override
     public void status(StatusRequest request, StreamObserver<StatusAnswer> client) {
-        StatusAnswer answer = StatusAnswer.newBuilder().setJson(status.get()).build();
-        respond(CompletableFuture.completedFuture(answer), client);
+        respond(
+                CompletableFuture.supplyAsync(
+                        () -> StatusAnswer.newBuilder().setJson(status.get()).build(), blocking),
+                client);
     }
 
     @Override
     public void vouch(VouchRequest request, StreamObserver<VouchAnswer> client) {
-        VouchAnswer.Builder answer =
-                VouchAnswer.newBuilder().setDisk(table.disk(request.getMember()).orElse(""));
+        VouchAnswer.Builder answer = consensus.admission().vouch(request.getMember());
         for (Consensus.Follower follower : consensus.followers()) {
             if (follower.id().equals(request.getMember())) {
                 answer.setRaftTerm(follower.acknowledged().getTerm())
@@ -155,68 +158,40 @@ final class MemberService extends MemberGrpc.MemberImplBase {
         respond(CompletableFuture.completedFuture(answer.build()), client);
     }
 
-    /** Blocks until the message is dealt with, which may take a write to the disk. */
     @Override
     public void consensus(Letter letter, StreamObserver<Letter> client) {
-        try {
-            client.onNext(consensus.receive(letter));
-            client.onCompleted();
-        } catch (IOException | RuntimeException e) {
-            client.onError(Status.UNAVAILABLE
-                    .withDescription(String.valueOf(e.getMessage()))
-                    .withCause(e)
-                    .asRuntimeException());
-        }
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(letter)
+                .thenComposeAsync(consensus.inbox()::receive, blocking)
+                .whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        client.onNext(answer);
+                        client.onCompleted();
+                    } else {
+                        client.onError(ofLetter(failure));
+                    }
+                });
+    }
+
+    /** What the sender of a letter is told of its failure. */
+    static StatusRuntimeException ofLetter(Throwable failure) {
+        Throwable reason = JavaUtils.unwrapCompletionException(failure);
+        return (reason instanceof Admission.LeftBehindException ? Status.ABORTED : Status.UNAVAILABLE)
+                .withDescription(String.valueOf(reason.getMessage()))
+                .asRuntimeException();
+    }
+
+    @Override
+    public StreamObserver<Letter> appends(StreamObserver<Letter> leader) {
+        return new AppendReceiver(consensus, metrics, (ServerCallStreamObserver<Letter>) leader, blocking);
     }
 
     @Override
     public void operate(Operation operation, StreamObserver<OperationAnswer> client) {
         respond(
                 CompletableFuture.completedFuture(operation)
-                        .thenCompose(this::operate)
+                        .thenComposeAsync(operations::operate, blocking)
                         .thenApply(text ->
                                 OperationAnswer.newBuilder().setText(text).build()),
                 client);
-    }
-
-    private CompletableFuture<String> operate(Operation operation) {
-        if (!consensus.isReady()) {
-            throw new NotProposedException("this member does not lead");
-        }
-        return switch (operation.getKindCase()) {
-            case TRANSFER -> transfer(operation.getTransfer());
-            case ADD -> {
-                RaftMember member = RaftMember.parse(operation.getAdd());
-                yield consensus.configure(Mode.ADD, List.of(member)).thenApply(done -> member + " votes");
-            }
-            case REMOVE -> remove(operation.getRemove());
-            case SNAPSHOT -> consensus.snapshot().thenApply(index -> "snapshot at log index " + index);
-            case KIND_NOT_SET ->
-                throw new IllegalArgumentException("this member does not know the operation; the caller may be newer");
-        };
-    }
-
-    private CompletableFuture<String> transfer(String to) {
-        if (consensus.voters().stream().noneMatch(member -> member.id().equals(to))) {
-            throw new IllegalArgumentException("'" + to + "' does not vote");
-        }
-        return consensus.transfer(to, LONGEST_OPERATION).thenApply(done -> "the leader is " + to);
-    }
-
-    /** A leader first makes another member the leader, which then removes it. */
-    private CompletableFuture<String> remove(String id) {
-        List<RaftMember> rest = consensus.voters().stream()
-                .filter(member -> !member.id().equals(id))
-                .toList();
-        if (rest.isEmpty()) {
-            throw new IllegalArgumentException("'" + id + "' is the last member");
-        }
-        if (consensus.leader().filter(id::equals).isPresent()) {
-            String next = rest.get(0).id();
-            return transfer(next).thenApply(done -> {
-                throw new NotProposedException("'" + id + "' led, and '" + next + "' leads now and can remove it");
-            });
-        }
-        return consensus.configure(Mode.SET_UNCONDITIONALLY, rest).thenApply(done -> "'" + id + "' is removed");
     }
 }

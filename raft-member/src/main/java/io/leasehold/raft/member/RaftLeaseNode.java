@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -78,13 +79,17 @@ public final class RaftLeaseNode implements AutoCloseable {
             table.listen(expiries);
             table.listen(watches);
             Connections connections = opened(new Connections(config));
-            directory.requireWhole(connections);
-            consensus = opened(new Consensus(config, table, expiries, connections, this::changed));
+            Peers peers = new Peers(nodeId(), connections);
+            ExecutorService blocking = Threads.many("requests-" + nodeId());
+            open.push(blocking::shutdownNow);
+            consensus = opened(new Consensus(config, directory.identity(), table, expiries, peers, this::changed));
             HealthServer.Status health = new HealthServer.Status(
                     () -> consensus().dead().isEmpty(), this::isReady, this::isLeader, this::status);
             MemberMetrics metrics = new MemberMetrics(config, health, consensus, table, watches);
             listen(this::leader, metrics::leaderChanged);
-            opened(connections.serve(new MemberService(consensus, table, watches, this::status), this, metrics));
+            MemberService service = new MemberService(
+                    new Operations(consensus, table, peers), watches, metrics, this::status, blocking);
+            opened(connections.serve(service, this, metrics));
             consensus.start();
             group = opened(new RaftGroup(connections::ofClient, connections.addresses(), clock, MEMBER_TIMEOUT));
             LeaseScheduler scheduler = opened(clock.newScheduler("leasehold-raft-client-" + nodeId()));
@@ -93,7 +98,7 @@ public final class RaftLeaseNode implements AutoCloseable {
             if (config.health().isPresent()) {
                 HealthServer unused = opened(new HealthServer(config.health().get(), health, metrics::page));
             }
-            opened(directory.enlist(group, consensus::fail));
+            opened(consensus.admission().enlist(group, consensus::fail));
             LOG.info("{} runs, process {}", config, ProcessHandle.current().pid());
         } catch (IOException | RuntimeException e) {
             closeAll().forEach(e::addSuppressed);
@@ -111,7 +116,8 @@ public final class RaftLeaseNode implements AutoCloseable {
      *
      * @return a member that runs, perhaps not ready
      * @throws IOException if the directory or a port cannot be used; nothing is left open
-     * @throws IllegalStateException if the directory is in use, or belongs to another member or group, or has lost data; nothing is left open
+     * @throws IllegalStateException if the directory is in use, or belongs to another member or group, or is damaged or has lost data
+     *     (see {@link RaftRepair}); nothing is left open
      */
     public static RaftLeaseNode start(RaftNodeConfig config) throws IOException {
         return start(config, ExpiryIndex::create);
@@ -174,7 +180,8 @@ public final class RaftLeaseNode implements AutoCloseable {
         boolean isCurrent = leads
                 ? consensus.isReady()
                 : consensus.state().getLastAppliedTermIndex().getTerm() == raftTerm();
-        boolean isEnlisted = table.disk(nodeId()).isPresent();
+        boolean isEnlisted =
+                table.disk(nodeId()).isPresent() && consensus.admission().isComplete();
         return !isClosed() && leader().isPresent() && isCurrent && isEnlisted;
     }
 
@@ -288,7 +295,7 @@ public final class RaftLeaseNode implements AutoCloseable {
         return config.self().id();
     }
 
-    /** Tells whether the member has stopped for good: it was closed, or its disk failed, or its group refused it. */
+    /** Tells whether the member has stopped for good: it was closed, or its disk failed, or its group refused or removed it. */
     public boolean isClosed() {
         return closed.get() || consensus.dead().isPresent();
     }
@@ -315,8 +322,10 @@ public final class RaftLeaseNode implements AutoCloseable {
     }
 
     private void handOver() {
-        for (RaftMember member : members()) {
-            if (consensus.isReady() && !member.id().equals(nodeId())) {
+        List<Consensus.Follower> followers = new ArrayList<>(consensus.isReady() ? consensus.followers() : List.of());
+        followers.sort(Comparator.comparing(Consensus.Follower::silence)); // one that is down comes last
+        for (Consensus.Follower member : followers) {
+            if (consensus.isReady()) {
                 try {
                     Object unused =
                             consensus.transfer(member.id(), HAND_OVER).get(HAND_OVER.toMillis(), TimeUnit.MILLISECONDS);
@@ -325,7 +334,7 @@ public final class RaftLeaseNode implements AutoCloseable {
                     Thread.currentThread().interrupt();
                     return;
                 } catch (ExecutionException | TimeoutException e) {
-                    LOG.warn("{} did not become the leader", member, e);
+                    LOG.warn("{} did not become the leader: {}", member.id(), e.toString());
                 }
             }
         }

@@ -1,26 +1,13 @@
 package io.leasehold.raft.member;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.DSYNC;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
-import static java.nio.file.StandardOpenOption.WRITE;
-
+import io.leasehold.raft.member.StoredLog.Segment;
 import io.leasehold.raft.protocol.Answer;
+import io.leasehold.raft.protocol.Command;
 import io.leasehold.raft.protocol.Entry;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -44,17 +31,13 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the entries of the log to the table, and keeps the table's snapshots. */
 final class RatisStateMachine extends BaseStateMachine {
 
-    /** The file system makes the log wait for everything that is not on the disk yet, so that must never be much. */
-    private static final int FORCED_AT_ONCE = 1 << 20;
-
+    private final Layout layout;
     private final RecordTable table;
     private final Consensus consensus;
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
@@ -62,6 +45,7 @@ final class RatisStateMachine extends BaseStateMachine {
     private volatile Duration lastWriteTook = Duration.ZERO;
     private CompletableFuture<Long> writing = CompletableFuture.completedFuture(RaftLog.INVALID_LOG_INDEX);
     private Thread writer = new Thread();
+    private volatile @Nullable File openSegment;
     private long reported = RaftLog.INVALID_LOG_INDEX;
 
     /** The answers to an entry. They stay in this process, where the leader waits for them. */
@@ -72,7 +56,8 @@ final class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    RatisStateMachine(RecordTable table, Consensus consensus) {
+    RatisStateMachine(Layout layout, RecordTable table, Consensus consensus) {
+        this.layout = layout;
         this.table = table;
         this.consensus = consensus;
     }
@@ -88,7 +73,14 @@ final class RatisStateMachine extends BaseStateMachine {
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
+        stopWriting();
         getLifeCycle().transition(LifeCycle.State.PAUSED);
+        try {
+            // the library has not fsynced the new snapshot, and deletes the log next
+            consensus.orFail(() -> Disk.syncAll(layout.arriving()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override
@@ -105,12 +97,8 @@ final class RatisStateMachine extends BaseStateMachine {
             table.clear();
             return;
         }
-        File file = snapshot.getFile().getPath().toFile();
-        MD5Hash sum = snapshot.getFile().getFileDigest();
-        if (sum != null) {
-            MD5FileUtil.verifySavedMD5(file, sum);
-        }
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file.toPath()))) {
+        // StoredLog has verified it, or the library while it arrived
+        try (InputStream in = new SnapshotFile(snapshot.getFile().getPath()).open()) {
             table.read(in);
         }
         reported = snapshot.getIndex();
@@ -124,16 +112,26 @@ final class RatisStateMachine extends BaseStateMachine {
             throw new IllegalStateException("the library applies a transaction without an entry");
         }
         try {
-            Entry entry = Entry.parseFrom(
-                    logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
-            Answers answers = new Answers(
-                    entry.getCommandsList().stream().map(table::apply).toList());
+            Answers answers = new Answers(commands(logged).stream()
+                    .map(command -> apply(command, logged.getTerm()))
+                    .toList());
             updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
             return CompletableFuture.completedFuture(answers);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             consensus.fail(e);
             throw new IllegalStateException("entry " + logged.getIndex() + " cannot be applied", e);
         }
+    }
+
+    /** None if the entry is the library's own. */
+    static List<Command> commands(LogEntryProto logged) throws IOException {
+        return Entry.parseFrom(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())
+                .getCommandsList();
+    }
+
+    private Answer apply(Command command, long raftTerm) {
+        Answer answer = table.apply(command);
+        return command.hasEnlist() ? answer.toBuilder().setRaftTerm(raftTerm).build() : answer;
     }
 
     /**
@@ -147,7 +145,10 @@ final class RatisStateMachine extends BaseStateMachine {
         TermIndex applied = getLastAppliedTermIndex();
         boolean isNews = complete > reported;
         reported = complete;
-        if (!isNews && writing.isDone() && applied.getIndex() > complete) {
+        if (!isNews
+                && getLifeCycleState() == LifeCycle.State.RUNNING
+                && writing.isDone()
+                && applied.getIndex() > complete) {
             RecordTable.Snapshot snapshot = table.snapshot();
             CompletableFuture<Long> next = new CompletableFuture<>();
             writing = next;
@@ -175,45 +176,56 @@ final class RatisStateMachine extends BaseStateMachine {
     private void write(RecordTable.Snapshot snapshot, TermIndex at, CompletableFuture<Long> done) {
         try {
             long start = System.nanoTime();
-            File file = storage.getSnapshotFile(at.getTerm(), at.getIndex());
-            MD5Hash sum = write(snapshot, file);
-            MD5FileUtil.saveMD5File(file, sum);
+            SnapshotFile file = SnapshotFile.at(layout.snapshots(), at);
+            MD5Hash sum = file.write(snapshot);
             lastWriteTook = Duration.ofNanos(System.nanoTime() - start);
-            newest = storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), sum), at));
+            newest = storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.path(), sum), at));
             done.complete(at.getIndex());
-        } catch (ClosedByInterruptException e) {
-            done.completeExceptionally(e); // this member closes
-        } catch (IOException | RuntimeException e) {
-            consensus.fail(e);
+        } catch (IOException | RuntimeException | Error e) {
+            if (!Thread.currentThread().isInterrupted()) {
+                consensus.fail(new IOException("its snapshot cannot be written: " + e, e));
+            }
             done.completeExceptionally(e);
         }
     }
 
     /**
-     * The file gets its name when it is complete, so a part is never taken for a snapshot. Returns its checksum: the library cannot compute it for a
-     * file above 2 GB.
+     * The library calls this before it fsyncs entries. It does not fsync the name of a new file of the log, and each Raft term begins one.
      */
-    private static MD5Hash write(RecordTable.Snapshot snapshot, File file) throws IOException {
-        Path draft = AtomicFileOutputStream.getTemporaryFile(file).toPath();
-        MessageDigest sum = MD5FileUtil.newMD5();
+    @Override
+    public CompletableFuture<Void> flush(long index) {
         try {
-            try (OutputStream out = new BufferedOutputStream(
-                    new DigestOutputStream(
-                            Channels.newOutputStream(FileChannel.open(draft, CREATE, TRUNCATE_EXISTING, WRITE, DSYNC)),
-                            sum),
-                    FORCED_AT_ONCE)) {
-                snapshot.writeTo(out);
+            File known = openSegment;
+            if (known == null || !known.exists()) {
+                Disk.sync(layout.segments());
+                consensus.saveVote();
+                openSegment = Segment.in(layout.segments()).stream()
+                        .filter(Segment::isOpen)
+                        .map(segment -> segment.path().toFile())
+                        .findFirst()
+                        .orElse(null);
             }
-            Files.move(draft, file.toPath(), StandardCopyOption.ATOMIC_MOVE);
-            return MD5Hash.newInstance(sum.digest());
-        } finally {
-            Files.deleteIfExists(draft);
+            return CompletableFuture.completedFuture(null);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
-    /** Gives up a snapshot that is being written. */
+    /** The library calls this before it drops entries, perhaps with the whole file. */
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+        openSegment = null;
+        return CompletableFuture.completedFuture(null);
+    }
+
     @Override
     public void close() throws IOException {
+        stopWriting();
+        super.close();
+    }
+
+    /** Gives up a snapshot that is being written. */
+    private void stopWriting() {
         Thread ending;
         synchronized (this) {
             ending = writer;
@@ -224,7 +236,6 @@ final class RatisStateMachine extends BaseStateMachine {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        super.close();
     }
 
     @Override
@@ -249,7 +260,11 @@ final class RatisStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
-        consensus.changed();
+        consensus.configured(LogEntryProto.newBuilder()
+                .setTerm(term)
+                .setIndex(index)
+                .setConfigurationEntry(configuration)
+                .build());
     }
 
     @Override

@@ -1,14 +1,19 @@
 package io.leasehold.raft.member;
 
+import com.google.common.base.Throwables;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.leasehold.raft.protocol.Letter;
 import io.leasehold.raft.protocol.MemberGrpc;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
@@ -28,9 +33,13 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.JavaUtils;
 
 /**
  * Carries the consensus library's messages over the connections between members. So a member has one port, and decides in one place who may
@@ -38,11 +47,19 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  */
 final class RatisTransport implements RaftServerRpc, ServerFactory {
 
+    /** The follower fsyncs the whole snapshot before it answers the last part. */
+    private static final Duration LONGEST_SNAPSHOT_PART = Duration.ofMinutes(2);
+
     private final RaftNodeConfig config;
+    private final Admission admission;
+    private final Consensus consensus;
+    private final Outages outages = new Outages();
     private final Connections connections;
     private final Map<RaftPeerId, String> addresses = new ConcurrentHashMap<>();
 
-    RatisTransport(RaftNodeConfig config, Connections connections) {
+    RatisTransport(RaftNodeConfig config, Connections connections, Admission admission, Consensus consensus) {
+        this.admission = admission;
+        this.consensus = consensus;
         this.config = config;
         this.connections = connections;
     }
@@ -72,24 +89,32 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         return this;
     }
 
-    /** Gives a letter of another member to the library. Blocks until it is dealt with, which may take a write to the disk. */
-    static Letter receive(RaftServer server, Letter letter) throws IOException {
-        ByteString content = UnsafeByteOperations.unsafeWrap(letter.getContent().asReadOnlyByteBuffer());
-        MessageLite answer = switch (letter.getKind()) {
-            case VOTE -> server.requestVote(RequestVoteRequestProto.parseFrom(content));
-            case APPEND -> server.appendEntries(AppendEntriesRequestProto.parseFrom(content));
-            case SNAPSHOT -> server.installSnapshot(InstallSnapshotRequestProto.parseFrom(content));
-            case ELECTION -> server.startLeaderElection(StartLeaderElectionRequestProto.parseFrom(content));
-            case UNRECOGNIZED -> throw new IOException("a letter of an unknown kind; update this member");
-        };
-        return letter(letter.getKind(), answer);
+    @Override
+    public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+        return new Replicator(server, leader, follower, this, consensus, outages);
     }
 
-    private static Letter letter(Letter.Kind kind, MessageLite message) {
+    static Letter letter(Letter.Kind kind, MessageLite message, long recovery) {
         return Letter.newBuilder()
                 .setKind(kind)
                 .setContent(com.google.protobuf.UnsafeByteOperations.unsafeWrap(message.toByteArray()))
+                .setRecovery(recovery)
                 .build();
+    }
+
+    static ByteString content(Letter letter) {
+        return UnsafeByteOperations.unsafeWrap(letter.getContent().asReadOnlyByteBuffer());
+    }
+
+    ManagedChannel connection(RaftPeer peer) {
+        return connections.to(peer.getAddress());
+    }
+
+    /** Does not block. */
+    CompletableFuture<AppendEntriesReplyProto> append(AppendSender sender, AppendEntriesRequestProto request) {
+        return sender.send(letter(Letter.Kind.APPEND, request, admission.recovery()))
+                .thenApply(
+                        answer -> JavaUtils.callAsUnchecked(() -> AppendEntriesReplyProto.parseFrom(content(answer))));
     }
 
     /** Sends a message of the library to another member, and waits for the answer. */
@@ -99,25 +124,35 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         if (address == null) {
             throw new IOException("the address of member " + peer + " is not known");
         }
-        long longest = 2 * config.get(RaftNodeConfig.ELECTION_TIMEOUT).toNanos();
-        ManagedChannel connection = connections.to(address);
+        Duration longest = kind == Letter.Kind.SNAPSHOT
+                ? LONGEST_SNAPSHOT_PART
+                : config.get(RaftNodeConfig.ELECTION_TIMEOUT).multipliedBy(2);
         try {
-            Letter answer = MemberGrpc.newBlockingStub(connection)
-                    .withDeadlineAfter(longest, TimeUnit.NANOSECONDS)
-                    .consensus(letter(kind, message));
-            return UnsafeByteOperations.unsafeWrap(answer.getContent().asReadOnlyByteBuffer());
+            return content(MemberGrpc.newBlockingStub(connections.to(address))
+                    .withDeadlineAfter(longest.toNanos(), TimeUnit.NANOSECONDS)
+                    .consensus(letter(kind, message, admission.recovery())));
         } catch (StatusRuntimeException e) {
             if (Thread.currentThread().isInterrupted()) {
                 throw (IOException) new InterruptedIOException("interrupted").initCause(e);
             }
-            // gRPC would wait up to two minutes before it looks whether the member is back
-            connection.resetConnectBackoff();
-            throw new IOException(address + " does not answer: " + e.getMessage(), e);
+            throw new IOException(address + " does not answer: " + failed(peer, e), e);
         }
+    }
+
+    /** Takes note that a letter got no answer, and returns the reason in one line. */
+    String failed(RaftPeerId peer, Throwable failure) {
+        if (Status.fromThrowable(failure).getCode() == Status.Code.ABORTED) {
+            admission.ifLeftBehind().ifPresent(consensus::fail);
+        }
+        Optional.ofNullable(addresses.get(peer)).ifPresent(connections::failed);
+        Throwable root = Throwables.getRootCause(failure);
+        return failure.getMessage() + (root.equals(failure) ? "" : " (" + root + ")");
     }
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
+        admission.requireMayVote(request);
+        consensus.saveVote();
         return RequestVoteReplyProto.parseFrom(send(Letter.Kind.VOTE, request.getServerRequest(), request));
     }
 

@@ -51,7 +51,7 @@ final class RecordTable {
                             .keyType(StringDataType.INSTANCE)
                             .valueType(new ValueType()));
 
-    /** Which disk belongs to which member, for ever: a member with an empty disk has forgotten its votes. */
+    /** Which disk belongs to which member: a member with an empty disk has forgotten its votes. */
     private final Map<String, String> disks = new ConcurrentSkipListMap<>();
 
     private final AtomicLong revision = new AtomicLong();
@@ -213,7 +213,7 @@ final class RecordTable {
     }
 
     private Answer enlist(Enlist enlist) {
-        String disk = disks.computeIfAbsent(enlist.getMember(), member -> enlist.getDisk());
+        String disk = disks.merge(enlist.getMember(), enlist.getDisk(), Identity::afterClaim);
         return Answer.newBuilder().setDisk(disk).build();
     }
 
@@ -263,6 +263,13 @@ final class RecordTable {
                 records.getValue().stored(key, clock.nanoTime()).writeDelimitedTo(out);
             }
         }
+    }
+
+    /** Keeps the records for a group that has only one member, and goes on with a higher revision. */
+    void beginAgain(long nextRevision, String member, String disk) {
+        revision.set(nextRevision);
+        disks.clear();
+        disks.put(member, disk);
     }
 
     /** Begins again: the whole log follows. */

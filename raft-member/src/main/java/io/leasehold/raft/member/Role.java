@@ -59,7 +59,7 @@ enum Role {
     private static Role neededFor(String method) {
         return switch (method) {
             case "Operate" -> OPERATOR;
-            case "Vouch", "Consensus" -> MEMBER;
+            case "Vouch", "Consensus", "Appends" -> MEMBER;
             default -> READER;
         };
     }

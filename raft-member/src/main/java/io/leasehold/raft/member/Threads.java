@@ -3,6 +3,7 @@ package io.leasehold.raft.member;
 import io.leasehold.spi.DaemonThreads;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -13,6 +14,18 @@ final class Threads {
 
     static Thread start(String name, Runnable task) {
         return DaemonThreads.start("leasehold-raft-" + name, task);
+    }
+
+    /** Runs each task at once. After its end, it ignores them. */
+    static ThreadPoolExecutor many(String name) {
+        return new ThreadPoolExecutor(
+                0,
+                Integer.MAX_VALUE,
+                1,
+                TimeUnit.MINUTES,
+                new SynchronousQueue<>(),
+                new DefaultThreadFactory("leasehold-raft-" + name, true),
+                new ThreadPoolExecutor.DiscardPolicy());
     }
 
     /** Runs tasks one after the other. After its end, it ignores them. */

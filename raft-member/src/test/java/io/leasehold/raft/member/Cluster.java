@@ -106,7 +106,7 @@ final class Cluster implements AutoCloseable {
         nodes.remove(node.member().id());
     }
 
-    /** Waits until every member follows: the library does not count the vote of one whose log is still empty. */
+    /** Waits until every member is ready: one that has not caught up does not vote. */
     void awaitAll() {
         awaitLeader();
         await().atMost(PATIENCE).until(() -> nodes().stream().allMatch(Cluster::follows));
@@ -132,8 +132,7 @@ final class Cluster implements AutoCloseable {
 
     private static boolean follows(Node node) {
         try {
-            return Probe.number(node.member(), "appliedIndex") > 0
-                    && !Probe.text(node.member(), "leader").isEmpty();
+            return Probe.status(node.member()).path("ready").asBoolean();
         } catch (Exception e) {
             return false;
         }

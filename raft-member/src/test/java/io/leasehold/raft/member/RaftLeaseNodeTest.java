@@ -512,8 +512,10 @@ class RaftLeaseNodeTest {
             }
         };
         try (Expiries expiries = new Expiries(table, clock, ExpiryIndex::create, command -> new CompletableFuture<>());
+                DataDirectory data = new DataDirectory(config);
                 Connections connections = new Connections(config);
-                Consensus consensus = new Consensus(config, table, expiries, connections, failing)) {
+                Consensus consensus = new Consensus(
+                        config, data.identity(), table, expiries, new Peers("n1", connections), failing)) {
             consensus.start();
             await().atMost(TIMEOUT).until(() -> consensus.dead().equals(Optional.of("no thread is left")));
         }

@@ -1,0 +1,29 @@
+package io.leasehold.raft.member;
+
+import java.nio.file.Path;
+
+/** A file of a member is not what the member has written. The message says how to mend that. */
+final class DamagedFileException extends IllegalStateException {
+
+    /** What an operator does with a member that has lost data. */
+    static final String REMEDY = "Restore the member from its peers: run 'leasehold raft restore' with the options of"
+            + " 'leasehold raft start', and start it again. If no majority is left, see 'leasehold raft recover --help'";
+
+    private static final long serialVersionUID = 1;
+
+    private final String finding;
+
+    DamagedFileException(Path file, String how) {
+        this("file " + file + " is damaged: " + how);
+    }
+
+    private DamagedFileException(String finding) {
+        super(finding + ". " + REMEDY);
+        this.finding = finding;
+    }
+
+    /** The message without the remedy. */
+    String finding() {
+        return finding;
+    }
+}
