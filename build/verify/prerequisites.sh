@@ -27,8 +27,8 @@ programs_of() {
   provider-jdbc) echo pg_ctl pgbouncer mariadbd mysqld kill ;;
   provider-s3) echo minio kill ;;
   provider-raft)
-    echo prometheus kill
-    ! is_root || echo gcc ip iptables
+    echo prometheus kill gcc
+    ! is_root || echo ip iptables
     ;;
   servers | slow | newer-jdk)
     echo etcd redis-server gcc kill pg_ctl mariadbd minio prometheus busybox chromium chromedriver systemd-analyze openssl

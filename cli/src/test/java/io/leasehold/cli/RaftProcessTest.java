@@ -56,6 +56,34 @@ class RaftProcessTest {
     }
 
     @Test
+    void statusFailsWithoutALeaderAndADamagedMemberIsRecovered() throws Exception {
+        String group = startMember();
+        String before = token(group, "1").out();
+        assertThat(Invocation.of("raft", "status", "--provider", group).exitCode())
+                .isZero();
+        started.get(0).close();
+        Invocation down = Invocation.of("raft", "status", "--provider", group);
+        assertThat(down.exitCode()).isEqualTo(69);
+        assertThat(down.out()).contains("away");
+        assertThat(down.err()).contains("the group cannot serve");
+
+        Path data = directory.resolve("n1");
+        Files.writeString(data.resolve("checked"), "x");
+        String[] member = {"--id=n1", "--peers=n1=" + group.substring("raft://".length()), "--directory=" + data};
+        Invocation refused = Invocation.of("raft", "start", member[0], member[1], member[2]);
+        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.err()).contains(data.resolve("checked") + " is damaged", "leasehold raft recover");
+        assertThat(Invocation.of("raft", "recover", member[0], member[1], member[2])
+                        .out())
+                .contains("'n1' is the only member now");
+        started.add(RunningCommand.start(directory, "raft", "start", member[0], member[1], member[2]));
+        assertThat(Invocation.of("raft", "status", "--provider", group, "--wait", "1m")
+                        .exitCode())
+                .isZero();
+        assertThat(token(group, "1").out()).isGreaterThan(before);
+    }
+
+    @Test
     void theKeysOfAGroupMoveToAnotherBackEndAndTheirTokensGrow() throws Exception {
         String group = startMember();
         assertThat(token(group, "1").out()).isEqualTo("00000000000000000001-00000000000000000001\n");

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -31,6 +32,10 @@ final class Cluster implements AutoCloseable {
         /** The number in its id. */
         int number() {
             return Integer.parseInt(member.id().substring(1));
+        }
+
+        RaftNodeConfig config() {
+            return RaftNodeConfig.fromFile(data.resolveSibling("member.conf"));
         }
 
         /** All that it has printed since it was started last. */
@@ -72,6 +77,14 @@ final class Cluster implements AutoCloseable {
         Node node = new Node(member, process, place.data());
         nodes.put(member.id(), node);
         return node;
+    }
+
+    /** Starts members that do not run, all at once. */
+    static void start(List<Node> stopped) {
+        stopped.stream()
+                .map(node -> CompletableFuture.runAsync(node.process()::start, task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     /** Starts a member that waits to be added. */

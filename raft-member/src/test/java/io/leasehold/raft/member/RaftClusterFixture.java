@@ -91,7 +91,7 @@ class RaftClusterFixture implements LeaseProviderFixture {
     }
 
     private void startAll() {
-        cluster.nodes().forEach(node -> node.process().start());
+        Cluster.start(cluster.nodes());
         cluster.awaitAll();
     }
 

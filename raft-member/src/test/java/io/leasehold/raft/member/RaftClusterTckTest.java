@@ -16,11 +16,13 @@ class RaftClusterTckTest extends LeaseProviderTck {
     @TempDir
     private static Path directory;
 
+    private static FaultyDisk disk;
     private static Cluster cluster;
 
     @BeforeAll
-    static void startCluster() {
-        cluster = new Cluster(directory, Map.of());
+    static void startCluster() throws Exception {
+        disk = new FaultyDisk(directory);
+        cluster = new Cluster(Ports.members(3), disk::place, Map.of());
     }
 
     @AfterAll
@@ -30,6 +32,6 @@ class RaftClusterTckTest extends LeaseProviderTck {
 
     @Override
     protected LeaseProviderFixture newFixture() {
-        return new RaftClusterFixture(cluster, Cluster.places(directory));
+        return new RaftClusterFaultsFixture(cluster, disk);
     }
 }

@@ -3,17 +3,27 @@ package io.leasehold.raft.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.ManagedChannel;
 import io.leasehold.FencingToken;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseSpec;
+import io.leasehold.raft.Access;
+import io.leasehold.raft.protocol.Answer;
+import io.leasehold.raft.protocol.Command;
+import io.leasehold.raft.protocol.MemberGrpc;
+import io.leasehold.raft.protocol.Read;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -127,5 +137,52 @@ class RaftClusterTest {
             assertThat(grant(client, "after-transfer").generation()).isPositive();
             requireExtended(lease);
         }
+    }
+
+    /** The reads wait in the socket of the paused leader, so it gets them before it hears of its successor. */
+    @Test
+    void aLeaderThatWasPausedAnswersNoReadFromItsOldState() throws Exception {
+        Cluster.Node leader = cluster.awaitLeader();
+        Command read =
+                Command.newBuilder().setRead(Read.newBuilder().addKeys("stale")).build();
+        ManagedChannel channel =
+                Access.channels(Optional.empty(), () -> "").open(leader.member().address());
+        try (LeaseClient client = client()) {
+            FencingToken before = grant(client, "stale");
+            long oldVersion = MemberGrpc.newBlockingStub(channel)
+                    .execute(read)
+                    .getStored(0)
+                    .getVersion();
+            leader.process().pause();
+            assertThat(grant(client, "stale")).isGreaterThan(before);
+            List<ListenableFuture<Answer>> reads = Stream.generate(
+                            () -> MemberGrpc.newFutureStub(channel).execute(read))
+                    .limit(20)
+                    .toList();
+            leader.process().resume();
+            assertThat(Futures.successfulAsList(reads).get())
+                    .allMatch(
+                            answer -> answer == null || answer.getStored(0).getVersion() > oldVersion,
+                            "refused or current");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void aMemberThatIsDownIsLoggedOnce() throws Exception {
+        Cluster.Node leader = cluster.awaitLeader();
+        Cluster.Node follower = cluster.follower();
+        int before = leader.log().length();
+        follower.process().kill();
+        try (LeaseClient client = client()) {
+            await().during(Duration.ofSeconds(2))
+                    .atMost(Cluster.PATIENCE)
+                    .until(() -> grant(client, "absent").generation() > 0);
+        }
+        String logged = leader.log().substring(before);
+        assertThat(logged).doesNotContain("\tat ");
+        assertThat(logged.lines().filter(line -> line.contains(" WARN "))).hasSizeLessThanOrEqualTo(1);
+        assertThat(leader.log()).contains("member " + follower.member().id() + " takes no entries");
     }
 }

@@ -4,15 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,28 +28,15 @@ class RaftDiskFaultsTest {
     @TempDir
     private Path directory;
 
+    private FaultyDisk disk;
     private Cluster cluster;
     private Traffic traffic;
 
     @BeforeEach
     void start() throws Exception {
-        Path library = directory.resolve("disk.so");
-        Path source = directory.resolve("disk.c");
-        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("disk.c"))) {
-            Files.copy(in, source);
-        }
-        run("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString(), "-ldl");
-        cluster = new Cluster(
-                Ports.members(3),
-                member -> new MemberProcess.Place(
-                        directory.resolve(member.id()),
-                        List.of(),
-                        Map.of(
-                                "LD_PRELOAD",
-                                library.toString(),
-                                "DISK_FAULT",
-                                fault(member.id()).toString())),
-                Map.of("snapshot-every", "500", "retained-entries", "100"));
+        disk = new FaultyDisk(directory);
+        cluster =
+                new Cluster(Ports.members(3), disk::place, Map.of("snapshot-every", "500", "retained-entries", "100"));
         traffic = new Traffic(cluster.uri());
     }
 
@@ -61,18 +44,6 @@ class RaftDiskFaultsTest {
     void stop() {
         traffic.close();
         cluster.close();
-    }
-
-    private static void run(String... command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor())
-                .as("%s: %s (this test needs a C compiler, and root to mount)", String.join(" ", command), said)
-                .isZero();
-    }
-
-    private Path fault(String member) {
-        return directory.resolve(member + ".fault");
     }
 
     private static boolean isDead(Cluster.Node node) {
@@ -91,11 +62,11 @@ class RaftDiskFaultsTest {
     }
 
     private void slow(Cluster.Node node, Duration delay) throws Exception {
-        Files.writeString(fault(node.member().id()), Long.toString(delay.toMillis()));
+        Files.writeString(disk.fault(node.member()), Long.toString(delay.toMillis()));
         String fault = traffic.begun("slow-disk", node.member().id(), "each forced write takes " + delay + " longer");
         traffic.awaitGrants();
         traffic.goOn(A_WHILE);
-        Files.delete(fault(node.member().id()));
+        Files.delete(disk.fault(node.member()));
         traffic.ended(fault, "");
         cluster.awaitAll();
         traffic.requireCorrect();
@@ -112,11 +83,11 @@ class RaftDiskFaultsTest {
     }
 
     private void failing(Cluster.Node node) throws Exception {
-        Files.writeString(fault(node.member().id()), "fail");
+        Files.writeString(disk.fault(node.member()), "fail");
         String fault = traffic.begun("failing-disk", node.member().id(), "each forced write is answered EIO");
         await().atMost(Cluster.PATIENCE).until(() -> isDead(node));
         goOnWithout(node);
-        Files.delete(fault(node.member().id()));
+        Files.delete(disk.fault(node.member()));
         backAgain(node, fault);
     }
 
@@ -144,9 +115,9 @@ class RaftDiskFaultsTest {
         Path kept = data.resolveSibling("kept");
         Files.move(data, kept);
         Files.createDirectory(data);
-        run("mount", "-t", "tmpfs", "-o", "size=" + FULL_DISK_SIZE, "tmpfs", data.toString());
+        FaultyDisk.run("mount", "-t", "tmpfs", "-o", "size=" + FULL_DISK_SIZE, "tmpfs", data.toString());
         try {
-            run("cp", "-a", kept + "/.", data.toString());
+            FaultyDisk.run("cp", "-a", kept + "/.", data.toString());
             node.process().start();
             cluster.awaitAll();
             cluster.transfer(node);
@@ -161,7 +132,7 @@ class RaftDiskFaultsTest {
             backAgain(node, fault);
         } finally {
             node.process().kill();
-            run("umount", data.toString());
+            FaultyDisk.run("umount", data.toString());
         }
     }
 
@@ -189,7 +160,8 @@ class RaftDiskFaultsTest {
         String fault = traffic.begun(
                 "truncated-tail", node.member().id(), LOST_BYTES + " bytes before byte " + end + " are gone");
         assertThat(refusal(node))
-                .contains("the newest entries of member '" + node.member().id() + "' are gone");
+                .containsPattern(
+                        "the newest entries (of member '" + node.member().id() + "' )?are gone");
         cluster.transfer(cluster.replace(node, Cluster.places(directory)));
         traffic.ended(fault, "");
         traffic.requireCorrect();

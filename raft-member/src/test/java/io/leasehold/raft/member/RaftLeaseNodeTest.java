@@ -338,7 +338,7 @@ class RaftLeaseNodeTest {
         follower.close();
         Path data = directory.resolve(self.id());
         Path older = directory.resolve("older");
-        copy(data, older);
+        LogFiles.copy(data, older);
 
         RaftLeaseNode again = start(self, members, patient);
         again.awaitReady(TIMEOUT);
@@ -349,19 +349,11 @@ class RaftLeaseNodeTest {
         await().atMost(TIMEOUT).until(() -> Probe.number(self, "revision") == revision);
         again.close();
         delete(data);
-        copy(older, data);
+        LogFiles.copy(older, data);
         assertThatThrownBy(() -> start(self, members, patient))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageMatching("the newest entries of member '" + self.id()
                         + "' are gone: it has acknowledged entry \\d+, and directory .* ends at entry \\d+\\..*");
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
     }
 
     private static void delete(Path tree) throws IOException {
