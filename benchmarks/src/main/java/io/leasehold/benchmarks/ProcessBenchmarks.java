@@ -112,12 +112,18 @@ record ProcessBenchmarks(Sampler sampler) {
     /** How long nobody gets a lease after all members of a Raft group were killed and are started at once. */
     List<Figure> raftRestarted(Server group) throws Exception {
         return sampler.measure(List.of(Contender.leasehold(group.uri())), sampler.pick(1, 5), ours -> {
-                group.processes().forEach(ServerProcess::kill);
-                long start = System.nanoTime();
-                List<CompletableFuture<Void>> members = group.processes().stream()
-                        .map(member -> CompletableFuture.runAsync(member::start, task -> new Thread(task).start()))
-                        .toList();
-                try (LeaseClient client = LeaseClient.open(group.uri() + "?connect-timeout=2m")) { client.acquire(LockBenchmarks.newKey(), Duration.ofMinutes(1)).release(); double millis = (System.nanoTime() - start) / 1e6; members.forEach(CompletableFuture::join); return List.of(new Sample("restart of all members to the first grant", "ms", millis)); } });
+            group.processes().forEach(ServerProcess::kill);
+            long start = System.nanoTime();
+            List<CompletableFuture<Void>> members = group.processes().stream()
+                    .map(member -> CompletableFuture.runAsync(member::start, task -> new Thread(task).start()))
+                    .toList();
+            try (LeaseClient client = LeaseClient.open(group.uri() + "?connect-timeout=2m")) {
+                client.acquire(LockBenchmarks.newKey(), Duration.ofMinutes(1)).release();
+                double millis = (System.nanoTime() - start) / 1e6;
+                members.forEach(CompletableFuture::join);
+                return List.of(new Sample("restart of all members to the first grant", "ms", millis));
+            }
+        });
     }
 
     /** Waits until one member leads and all others follow it. */

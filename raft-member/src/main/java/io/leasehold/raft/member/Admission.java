@@ -7,6 +7,7 @@ import io.leasehold.raft.protocol.Command;
 import io.leasehold.raft.protocol.Enlist;
 import io.leasehold.raft.protocol.VouchAnswer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -59,11 +60,12 @@ final class Admission {
     Admission(RaftNodeConfig config, Identity identity, StoredLog log, RecordTable table) {
         this.config = config;
         this.layout = Layout.of(config);
-        this.identity = identity;
         this.table = table;
         this.stored = log.last();
         this.storedDisks = Map.copyOf(log.disks());
         this.hasEntries = stored.getIndex() >= 0;
+        // commit 1a1d4582 did not note whether an empty disk may vote
+        this.identity = hasEntries || Files.exists(layout.copies()) ? identity : identity.incomplete();
     }
 
     boolean isComplete() {
@@ -197,9 +199,9 @@ final class Admission {
     void requireMayAppend(AppendEntriesRequestProto request) throws IOException {
         othersHaveEntries = true;
         if (!isComplete()) {
-            if (request.getInitializing() && config.founders().isEmpty()) {
+            if (request.getInitializing()) {
                 complete(); // it is no member yet, so it has promised nothing
-            } else if (!request.getInitializing() && request.getLeaderTerm() < enlistedInTerm) {
+            } else if (request.getLeaderTerm() < enlistedInTerm) {
                 throw new IOException("member " + identity.member() + " has a new disk, and has not enlisted yet");
             }
         }

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -99,7 +100,7 @@ final class Checkpoints {
         return copies.getOrDefault(VOTE, "");
     }
 
-    /** Refuses a vote that differs from its copy, or is older than the newest entry. A higher Raft term is always safe. */
+    /** Refuses a vote that differs from its copy or, without a copy, is older than the newest entry. A higher Raft term is always safe. */
     synchronized void verifyVote(long termOfLog) throws IOException {
         Path file = layout.vote();
         if (!Files.exists(file)) {
@@ -116,7 +117,7 @@ final class Checkpoints {
         } catch (IllegalArgumentException e) {
             throw new DamagedFileException(file, "it has no Raft term");
         }
-        long least = Math.max(term(), termOfLog);
+        long least = copies.containsKey(TERM) ? term() : termOfLog;
         if (term < least) {
             throw new DamagedFileException(file, "it has Raft term " + term + ", but the member has been in " + least);
         }
@@ -124,6 +125,14 @@ final class Checkpoints {
         if (votedFor == null || (term == term() && !votedFor().isEmpty() && !votedFor.equals(votedFor()))) {
             throw new DamagedFileException(file, "it does not have the member's vote of Raft term " + term);
         }
+        if (term < termOfLog) { // the library goes on after it has failed to store a term; it then gives no vote
+            writeTerm(layout, termOfLog);
+        }
+    }
+
+    /** Writes the library's file for a Raft term in which the member has not voted. */
+    static void writeTerm(Layout layout, long term) throws IOException {
+        Disk.replace(layout.vote(), (TERM + "=" + term + "\n" + VOTE + "=\n").getBytes(StandardCharsets.US_ASCII));
     }
 
     /**

@@ -81,6 +81,10 @@ record Identity(String group, String member, String disk, boolean isComplete, lo
         return new Identity(group, member, disk, true, recovery);
     }
 
+    Identity incomplete() {
+        return new Identity(group, member, disk, false, recovery);
+    }
+
     Identity ofRecovery(long micros) {
         return new Identity(group, member, disk, isComplete, micros);
     }

@@ -28,7 +28,7 @@ record Peers(String self, Connections connections) {
     private static final JsonMapper JSON = new JsonMapper();
 
     /** Nobody is waited for who refuses the connection. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** What they know of this member's disk. */
     Map<RaftMember, VouchAnswer> vouch(Collection<RaftMember> members) {

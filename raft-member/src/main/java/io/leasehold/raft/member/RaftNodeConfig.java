@@ -9,6 +9,7 @@ import io.leasehold.raft.RaftGroup;
 import io.leasehold.raft.RaftMember;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -246,7 +247,10 @@ public final class RaftNodeConfig {
             String variable = setting.name().toUpperCase(Locale.ROOT).replace('-', '_');
             String value = environment.get("LEASEHOLD_RAFT_" + variable);
             if (value != null) {
-                values.put(setting.name(), value);
+                // a file of variables with CRLF leaves a CR, and an earlier release may have made a directory of that
+                // name
+                boolean exists = setting.equals(DIRECTORY) && Files.exists(Path.of(value, "member"));
+                values.put(setting.name(), exists ? value : value.strip());
             }
         }
         values.putAll(replaced);

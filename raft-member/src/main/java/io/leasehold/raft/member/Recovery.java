@@ -13,7 +13,6 @@ import io.leasehold.raft.protocol.Put;
 import io.leasehold.recordstore.json.RecordCodec;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,7 +105,7 @@ final class Recovery {
         Files.createDirectories(draft.segments());
         Files.createDirectories(draft.snapshots());
         SnapshotFile.at(draft.snapshots(), first).write(table.snapshot());
-        Files.writeString(draft.vote(), "term=" + first.getTerm() + "\nvotedFor=\n", StandardCharsets.UTF_8);
+        Checkpoints.writeTerm(draft, first.getTerm());
         Files.write(
                 draft.members(),
                 LogEntryProto.newBuilder()

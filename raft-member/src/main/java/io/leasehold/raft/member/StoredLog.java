@@ -87,8 +87,8 @@ final class StoredLog {
         List<Segment> segments = Segment.in(layout.segments());
         Optional<SnapshotFile> snapshot = log.checkSnapshots(segments);
         log.checkSegments(segments);
-        checkpoints.verifyVote(log.last.getTerm());
         checkpoints.verifyMembers(log.memberEntries, snapshot.isPresent());
+        checkpoints.verifyVote(log.last.getTerm());
         for (Repair repair : log.repairs) {
             repair.run();
         }

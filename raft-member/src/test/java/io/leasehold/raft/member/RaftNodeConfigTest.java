@@ -107,4 +107,20 @@ class RaftNodeConfigTest {
                         "directory",
                         used.toString()));
     }
+
+    @Test
+    void variablesMayEndWithACarriageReturnButAnExistingDirectoryKeepsItsName(@TempDir Path parent) throws Exception {
+        Map<String, String> environment = Map.of(
+                "LEASEHOLD_RAFT_ID",
+                "n1\r",
+                "LEASEHOLD_RAFT_PEERS",
+                "n1=127.0.0.1:9701\r",
+                "LEASEHOLD_RAFT_DIRECTORY",
+                parent + "/n1\r");
+        assertThat(RaftNodeConfig.fromEnvironment(environment, Map.of()).directory())
+                .isEqualTo(parent.resolve("n1"));
+        Files.createFile(Files.createDirectory(parent.resolve("n1\r")).resolve("member"));
+        assertThat(RaftNodeConfig.fromEnvironment(environment, Map.of()).directory())
+                .isEqualTo(parent.resolve("n1\r"));
+    }
 }

@@ -82,10 +82,10 @@ class RaftRepairTest {
     void aMemberWithADamagedSnapshotIsRefusedAndCatchesUpByTheLeadersSnapshot() throws Exception {
         FencingToken before = group.grant("orders");
         group.transfer(group.leader() % 3 + 1); // the library purges only files that are closed
-for (int i = 0; i < 300; i++) { // and no fewer entries
+        for (int i = 0; i < 300; i++) { // and no fewer entries
             group.node(1).group().awaitLeader(TIMEOUT);
         }
-        
+
         for (int number = 1; number <= 3; number++) {
             group.awaitReady(number);
             group.node(number).consensus().snapshot().get();

@@ -200,7 +200,7 @@ class StoredLogTest {
         }
         FileUtils.deleteFully(layout.storage());
         Files.delete(layout.committed());
-        requireRefused(layout.vote(), "a deleted directory");
+        requireRefused(layout.members(), "a deleted directory");
     }
 
     @Test
