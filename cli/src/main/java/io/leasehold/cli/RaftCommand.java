@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.raft.RaftGroup;
 import io.leasehold.raft.RaftMember;
+import io.leasehold.raft.member.DamagedFileException;
 import io.leasehold.raft.member.RaftLeaseNode;
 import io.leasehold.raft.member.RaftNodeConfig;
 import io.leasehold.raft.member.RaftNotReadyException;
@@ -228,8 +229,11 @@ final class RaftCommand {
             description = """
             Run it on the member's machine, as its user, with the options of 'raft start', while the member is stopped. The other \
             members need a majority. Then start the member as usual. It keeps its id, and votes when it has caught up.""")
-    void restore(@Mixin RaftMemberOptions member) throws IOException, InterruptedException {
-        console.line(RaftRepair.restore(member.config(), TIMEOUT));
+    int restore(@Mixin RaftMemberOptions member) throws Exception {
+        return unlessRefused(console, () -> {
+            console.line(RaftRepair.restore(member.config(), TIMEOUT));
+            return ExitCode.OK;
+        });
     }
 
     @Command(
@@ -239,8 +243,25 @@ final class RaftCommand {
             Stop all members that are left. Run it for one of them only, as its user, with the options of 'raft start'. Then start \
             that member. Its tokens are above all earlier ones of the same term. For each further member, run 'raft restore', \
             'raft start --join' and 'raft add'.""")
-    void recover(@Mixin RaftMemberOptions member) throws IOException {
-        console.line(RaftRepair.recover(member.config()));
+    int recover(@Mixin RaftMemberOptions member) throws Exception {
+        return unlessRefused(console, () -> {
+            console.line(RaftRepair.recover(member.config()));
+            return ExitCode.OK;
+        });
+    }
+
+    /** A member refuses a directory with a message for its operator, which needs no class name. */
+    private static int unlessRefused(Console console, Callable<Integer> action) throws Exception {
+        try {
+            return action.call();
+        } catch (IllegalStateException e) {
+            boolean isDamaged = e instanceof DamagedFileException;
+            int exitCode = isDamaged ? ExitCode.INVALID_RECORD : ExitCode.of(e);
+            console.tell(
+                    String.valueOf(e.getMessage()),
+                    Map.of("error", isDamaged ? "DamagedFile" : "IllegalState", "exitCode", exitCode));
+            return exitCode;
+        }
     }
 
     /** {@code leasehold raft start}. */
@@ -265,7 +286,11 @@ final class RaftCommand {
         }
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
+        public Integer call() throws Exception {
+            return unlessRefused(console, this::run);
+        }
+
+        private int run() throws IOException, InterruptedException {
             RaftNodeConfig config = member.config();
             try (RaftLeaseNode node = RaftLeaseNode.start(config)) {
                 Thread.setDefaultUncaughtExceptionHandler(Start::halt);

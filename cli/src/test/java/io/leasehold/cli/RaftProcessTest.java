@@ -71,7 +71,7 @@ class RaftProcessTest {
         Files.writeString(data.resolve("checked"), "x");
         String[] member = {"--id=n1", "--peers=n1=" + group.substring("raft://".length()), "--directory=" + data};
         Invocation refused = Invocation.of("raft", "start", member[0], member[1], member[2]);
-        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.exitCode()).isEqualTo(65);
         assertThat(refused.err()).contains(data.resolve("checked") + " is damaged", "leasehold raft recover");
         assertThat(Invocation.of("raft", "recover", member[0], member[1], member[2])
                         .out())

@@ -2,8 +2,8 @@ package io.leasehold.raft.member;
 
 import java.nio.file.Path;
 
-/** A file of a member is not what the member has written. The message says how to mend that. */
-final class DamagedFileException extends IllegalStateException {
+/** A file of a member is not what the member has written. The message names it. {@link RaftRepair} mends the member. */
+public final class DamagedFileException extends IllegalStateException {
 
     /** What an operator does with a member that has lost data. */
     static final String REMEDY = "Restore the member from its peers: run 'leasehold raft restore' with the options of"
@@ -11,6 +11,7 @@ final class DamagedFileException extends IllegalStateException {
 
     private static final long serialVersionUID = 1;
 
+    /** The file and its damage. */
     private final String finding;
 
     DamagedFileException(Path file, String how) {

@@ -116,7 +116,7 @@ public final class RaftLeaseNode implements AutoCloseable {
      *
      * @return a member that runs, perhaps not ready
      * @throws IOException if the directory or a port cannot be used; nothing is left open
-     * @throws IllegalStateException if the directory is in use, or belongs to another member or group, or is damaged or has lost data
+     * @throws IllegalStateException if the directory is in use, or belongs to another member or group, or is {@linkplain DamagedFileException damaged} or has lost data
      *     (see {@link RaftRepair}); nothing is left open
      */
     public static RaftLeaseNode start(RaftNodeConfig config) throws IOException {
