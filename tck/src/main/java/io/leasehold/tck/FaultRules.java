@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -342,9 +343,12 @@ interface FaultRules {
     @LeaseRule(id = "11.1", side = ENGINE)
     default void r11_1_theContendersWallClockDecidesNothing(Kit kit, KitClient holder) {
         Map<KitClient, LeaseGuard> guards = new LinkedHashMap<>();
+        Map<Duration, KitClient> contenders = new LinkedHashMap<>();
+        // before the grants: opening a client can take a good part of their ttl
+        STEPS.forEach(step -> contenders.put(step, kit.client("wall clock off by " + Durations.text(step))));
         for (Duration step : STEPS) {
             LeaseGuard guard = holder.grant(kit.key("contender" + Durations.text(step)));
-            KitClient other = kit.client("wall clock off by " + Durations.text(step));
+            KitClient other = Objects.requireNonNull(contenders.get(step));
             guards.put(other, guard);
             requireRefused(other, guard, "at its first look");
             other.clock().stepWall(step);
