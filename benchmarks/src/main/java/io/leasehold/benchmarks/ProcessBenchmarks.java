@@ -111,11 +111,22 @@ record ProcessBenchmarks(Sampler sampler) {
 
     /** How long nobody gets a lease after all members of a Raft group were killed and are started at once. */
     List<Figure> raftRestarted(Server group) throws Exception {
+        // a child ends with the thread that has started it, so these threads must outlast all rounds
+        ExecutorService starters =
+                Executors.newFixedThreadPool(group.processes().size());
+        try {
+            return raftRestarted(group, starters);
+        } finally {
+            starters.shutdown();
+        }
+    }
+
+    private List<Figure> raftRestarted(Server group, ExecutorService starters) throws Exception {
         return sampler.measure(List.of(Contender.leasehold(group.uri())), sampler.pick(1, 5), ours -> {
             group.processes().forEach(ServerProcess::kill);
             long start = System.nanoTime();
             List<CompletableFuture<Void>> members = group.processes().stream()
-                    .map(member -> CompletableFuture.runAsync(member::start, task -> new Thread(task).start()))
+                    .map(member -> CompletableFuture.runAsync(member::start, starters))
                     .toList();
             try (LeaseClient client = LeaseClient.open(group.uri() + "?connect-timeout=2m")) {
                 client.acquire(LockBenchmarks.newKey(), Duration.ofMinutes(1)).release();
