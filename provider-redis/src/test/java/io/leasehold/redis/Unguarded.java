@@ -1,6 +1,7 @@
 package io.leasehold.redis;
 
 import io.leasehold.FencingToken;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
@@ -8,9 +9,9 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
-import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
+import io.leasehold.spi.WriteLeaseProvider;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -67,6 +68,9 @@ record Unguarded(RecordStore redis) implements RecordStore {
 
     @Override
     public Optional<Stored> read(String key, Duration timeout) throws Exception {
+        if (key.equals(LeaseAdmin.CLEANUP)) {
+            return Optional.empty(); // no term is raised, and in a cluster another server may have this key
+        }
         return redis.read(key, timeout).map(this::claimed);
     }
 
