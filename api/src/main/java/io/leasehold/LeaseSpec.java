@@ -24,6 +24,9 @@ public final class LeaseSpec {
     /** The attribute that marks the rest of a {@link #minimumHold} in the record. Applications cannot set it. */
     public static final String MINIMUM_HOLD = "leasehold.minimumHold";
 
+    /** The attribute that marks the record of a {@link #shortLived} key. It counts towards the 512 bytes of all attributes. */
+    public static final String SHORT_LIVED = "leasehold.shortLived";
+
     private final Values values;
 
     private LeaseSpec(Values values) {
@@ -44,6 +47,7 @@ public final class LeaseSpec {
         private Optional<Duration> atMostFor = Optional.empty();
         private Duration lockDelay = Duration.ZERO;
         private boolean waitsOutDeadHolder;
+        private boolean isShortLived;
         private Consumer<LeaseRecord> onHeldByOther = record -> {};
 
         private Values(String key) {
@@ -64,6 +68,7 @@ public final class LeaseSpec {
         copy.atMostFor = values.atMostFor;
         copy.lockDelay = values.lockDelay;
         copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
+        copy.isShortLived = values.isShortLived;
         copy.onHeldByOther = values.onHeldByOther;
         change.accept(copy);
         return new LeaseSpec(copy);
@@ -245,6 +250,17 @@ public final class LeaseSpec {
     }
 
     /**
+     * Says that the key is used for a moment and probably never again, as the key of an order is. The client then deletes its record about ten seconds
+     * after the release, and at the latest when it closes. Tokens still grow if the key is used again.
+     *
+     * <p>What a killed process leaves is deleted by the daily cleanup, whatever the retention. A record stays if the provider lacks
+     * {@link Capability#FORGETS_KEYS}, or if its term is above the store's lowest term.
+     */
+    public LeaseSpec shortLived() {
+        return with(values -> values.isShortLived = true);
+    }
+
+    /**
      * Adds a listener that is told whom the caller waits for, each time that a try finds the key held by somebody else.
      *
      * @param listener gets the record that names the holder. It runs on the thread that tries and must not block; an exception ends the call
@@ -304,6 +320,11 @@ public final class LeaseSpec {
     /** Whether {@link #waitOutDeadHolder} was set. */
     public boolean waitsOutDeadHolder() {
         return values.waitsOutDeadHolder;
+    }
+
+    /** Whether {@link #shortLived} was set. */
+    public boolean isShortLived() {
+        return values.isShortLived;
     }
 
     public Consumer<LeaseRecord> onHeldByOther() {

@@ -8,6 +8,7 @@ import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -30,6 +31,9 @@ import java.util.stream.StreamSupport;
  * <p>A store of bytes writes records with {@code RecordCodec} of the module {@code leasehold-record-store}.
  */
 public interface RecordStore extends AutoCloseable {
+
+    /** The most keys of one call of {@link #deleteAll}. */
+    int MAX_DELETES = 100;
 
     /**
      * Tells which write of a key a record comes from. Only equality has a meaning.
@@ -245,6 +249,26 @@ public interface RecordStore extends AutoCloseable {
     Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception;
 
     /**
+     * Tells whether {@link #create} works for this key. Then the first grant of the key is one request, and else up to four. Does not block.
+     */
+    default boolean canCreate(String key) {
+        return false;
+    }
+
+    /**
+     * Writes the first grant of a key if the key has no record and the record {@link LeaseAdmin#CLEANUP} still has the given version. Both must be
+     * true at one instant: the token comes from that record, and is too low if the key was used and forgotten since. The write is as durable as that
+     * of any grant.
+     *
+     * @param cleanup the version of that record; never {@link Version#ABSENT}
+     * @return the new version, or a refusal. A refusal may tell the record of the key or, if the key has none, the record of the cleanup
+     * @throws Exception see {@link #compareAndSet}
+     */
+    default Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws Exception {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot compare two records in one write");
+    }
+
+    /**
      * Writes a record that only has one more waiter at the end of its queue than the record of the expected version. The default compares
      * and sets.
      *
@@ -313,6 +337,19 @@ public interface RecordStore extends AutoCloseable {
      */
     default boolean delete(String key, Version expected, Duration timeout) throws Exception {
         throw new UnsupportedOperationException(getClass().getName() + " cannot delete records");
+    }
+
+    /**
+     * Deletes each of many records as {@link #delete} does. A record that has another version stays, and does not keep the others. The default deletes
+     * one after the other, each with the whole timeout.
+     *
+     * @param expected at most {@value #MAX_DELETES} keys, with the versions that they must have
+     * @throws Exception if there is no answer; any of the records may have been deleted
+     */
+    default void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+        for (Map.Entry<String, Version> record : expected.entrySet()) {
+            boolean unused = delete(record.getKey(), record.getValue(), timeout);
+        }
     }
 
     /**
