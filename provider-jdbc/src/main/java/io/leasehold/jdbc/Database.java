@@ -6,7 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/** A kind of database. All use the same statements, with these expressions in them. */
+/** A kind of database. Most statements are the same for all, with these expressions in them. */
 enum Database {
     /**
      * The start of the server also changes if an older copy of the data is put back. The recovery from the crash of one process keeps it, but resets the
@@ -73,6 +73,20 @@ enum Database {
     /** Whether records travel as bytes, because the connection's character set may lack characters. */
     boolean hasBytes() {
         return this == MYSQL;
+    }
+
+    /**
+     * A statement that deletes rows which are chosen by their names. It locks them in the order of the names, so two such statements cannot deadlock.
+     * InnoDB must not scan a small table instead, because it would lock each row of it.
+     */
+    String deleteWhere(String condition) {
+        return switch (this) {
+            case POSTGRESQL ->
+                "delete from leasehold where name = any(array(select name from leasehold where " + condition
+                        + " order by name for update))";
+            case MYSQL -> "delete leasehold from leasehold force index (primary) where " + condition;
+            case H2 -> "delete from leasehold where " + condition;
+        };
     }
 
     /** Refuses a server whose replicas would drop grants: they evaluate the condition on the server's name anew. */

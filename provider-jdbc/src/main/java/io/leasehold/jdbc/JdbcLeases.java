@@ -26,7 +26,7 @@ import javax.sql.DataSource;
  * <p>The provider takes a connection for each request, on a thread of its own. So a lease is never part of the application's transaction. While
  * leases are held or awaited, it keeps one connection for heartbeats, unless the pool has no other.
  *
- * <p>PostgreSQL notifies clients that wait. On other databases such a client reads the record, at most 50 times a second. The longer a lease is
+ * <p>PostgreSQL notifies clients that wait. On other databases such a client reads the record, at most 100 times a second. The longer a lease is
  * held, the rarer these reads are.
  *
  * <p>Not thread-safe.
@@ -48,7 +48,7 @@ public final class JdbcLeases implements ProviderBuilder {
     private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
 
     /** Reading a row by its primary key costs the server little. */
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     private static final Duration OPENING = Duration.ofSeconds(10);
 
@@ -174,11 +174,12 @@ public final class JdbcLeases implements ProviderBuilder {
                     && connections.read(
                             opening.multipliedBy(2),
                             connection -> Pooler.sharesSessions(connection, connections.supply()));
+            boolean canCreate = !notifies || connections.read(opening, Pooler::isOfUsualDriver);
             return new JdbcRecordStore(
                     connections,
                     required,
-                    new JdbcRecordStore.Options(believesClock, scope, sharesSessions),
-                    context.clock());
+                    new JdbcRecordStore.Options(believesClock, scope, sharesSessions, canCreate),
+                    context);
         } catch (Exception e) {
             connections.close();
             throw unusable(e);

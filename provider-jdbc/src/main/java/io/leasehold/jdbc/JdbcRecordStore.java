@@ -6,6 +6,7 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
+import io.leasehold.ProviderContext;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.RecordCodec;
@@ -17,28 +18,25 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Keeps each record in a row of a table. A write is one statement, whose condition is the version of the row.
+ * Keeps each record in a row of a table. A write is one request, whose condition is the version of the row.
  *
  * <p>A version is {@code GENERATION/RANDOM}, and on PostgreSQL {@code @SCOPE} behind it. So no two writes have the same version, even if a server has taken over that knows only one of
  * them.
  */
 final class JdbcRecordStore implements RecordStore {
-
-    private static final Logger LOG = LoggerFactory.getLogger(JdbcRecordStore.class);
 
     private static final String READ =
             "select {now}, {server}, written, server, version, {record}, {start}, {loss}, {readOnly}"
@@ -48,6 +46,18 @@ final class JdbcRecordStore implements RecordStore {
     private static final String UPDATE =
             "update leasehold set version = ?, record = {toText}, written = {now}, server = {server}"
                     + " where name = ? and version = ? and not ({readOnly})";
+
+    /** A first grant is selected from the row of the cleanup, so there is none if that has another version. */
+    private static final String CREATE = " into leasehold (version, record, name, written, server)"
+            + " select ?, {toText}, ?, {now}, {server} from leasehold where name = ? and version = ? and not ({readOnly})";
+
+    /**
+     * Ends a first grant on PostgreSQL. The insert's snapshot can miss a deletion, so a later snapshot checks the cleanup again before the commit. A
+     * lock would not do there: new shared locks pass a waiting writer, so the cleanup could starve.
+     */
+    private static final String UNDO_IF_STALE =
+            " on conflict do nothing; delete from leasehold where name = ? and version = ?"
+                    + " and not exists (select 1 from leasehold where name = ? and version = ?); commit";
 
     /** A grant counts only on the server that it was decided for, and only if that has not crashed since. */
     private static final String ON_SERVER = " and ? = concat({server}, ' ', {start})";
@@ -61,9 +71,6 @@ final class JdbcRecordStore implements RecordStore {
     /** After a write that took longer, its caller does not wait for the notification. */
     private static final Duration FAST = Duration.ofMillis(200);
 
-    private static final Duration TIME_TO_NOTIFY = Duration.ofSeconds(5);
-
-    private static final String NOTIFY = "select pg_notify('leasehold', ?)";
     private static final String DELETE = "delete from leasehold where name = ? and version = ?";
     private static final String NAMES = "select name from leasehold where name > ? order by name limit 1000";
 
@@ -73,7 +80,8 @@ final class JdbcRecordStore implements RecordStore {
     private final Options options;
     private final ServerLife server;
     private final Optional<Notifications> notifications;
-    private final Map<String, String> statements = new ConcurrentHashMap<>();
+    private final Statements statements;
+    private final Notifier notifier;
     private volatile Consumer<String> onLoss = loss -> {};
     private final AtomicBoolean isReadOnly = new AtomicBoolean();
     private volatile Contact contact = new Contact(-1, 0);
@@ -86,22 +94,34 @@ final class JdbcRecordStore implements RecordStore {
      */
     private record Contact(long breaks, long micros) {}
 
+    /** What a write stores. */
+    private record Row(String key, String name, String version, LeaseRecord record, String json) {
+
+        /** The values with which each statement that writes begins. */
+        List<Object> values(Database database) {
+            return new ArrayList<>(List.of(version, database.hasBytes() ? json.getBytes(UTF_8) : json, name));
+        }
+    }
+
     /**
      * What the user has chosen, and what the opening has found.
      *
      * @param believesClock whether the server's clock tells how old a record is
      * @param scope see {@link Table#scope}; empty unless the database notifies
      * @param sharesSessions see {@link Pooler}
+     * @param canCreate false for a driver of PostgreSQL that may not take several statements in one request
      */
-    record Options(boolean believesClock, String scope, boolean sharesSessions) {}
+    record Options(boolean believesClock, String scope, boolean sharesSessions, boolean canCreate) {}
 
     /** Uses a table that exists. */
-    JdbcRecordStore(Connections connections, Table table, Options options, LeaseClock clock) {
+    JdbcRecordStore(Connections connections, Table table, Options options, ProviderContext context) {
         this.connections = connections;
-        this.clock = clock;
+        this.clock = context.clock();
         this.table = table;
         this.options = options;
         this.server = new ServerLife(clock);
+        this.statements = new Statements(table, options.sharesSessions());
+        this.notifier = new Notifier(connections, statements, table.name(), context.scheduler());
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
                 : Optional.of(new Notifications(connections.supply(), table.name(), options.scope(), clock));
@@ -125,24 +145,13 @@ final class JdbcRecordStore implements RecordStore {
         var unused = read(LeaseAdmin.SESSIONS, timeout);
     }
 
-    private PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
-        PreparedStatement statement = connection.prepareStatement(statements.computeIfAbsent(sql, table::sql));
-        if (options.sharesSessions()) {
-            Pooler.leaveUnprepared(statement);
-        }
-        for (int i = 0; i < values.length; i++) {
-            statement.setObject(i + 1, values[i]);
-        }
-        return statement;
-    }
-
     @Override
     public Optional<Stored> read(String key, Duration timeout) throws Exception {
         return connections.read(timeout, connection -> read(connection, key));
     }
 
     private Optional<Stored> read(Connection connection, String key) throws SQLException {
-        try (PreparedStatement read = prepare(connection, READ, KeyNames.of(key));
+        try (PreparedStatement read = statements.prepare(connection, READ, KeyNames.of(key));
                 ResultSet row = read.executeQuery()) {
             row.next();
             server.tells(row.getString(2), row.getLong(1), row.getLong(7));
@@ -172,47 +181,121 @@ final class JdbcRecordStore implements RecordStore {
     }
 
     private Written write(Connection connection, Write write) throws SQLException {
-        if (isReadOnly.getAndSet(false)) {
-            throw new SQLException("the server is read-only (read_only is on); leases need the primary", "25006");
-        }
+        requireWritable();
         LeaseRecord record = write.record();
-        String name = KeyNames.of(write.key());
-        byte[] json = RecordCodec.encode(record);
-        String version = nextVersion(record);
-        List<Object> values =
-                new ArrayList<>(List.of(version, table.database().hasBytes() ? json : new String(json, UTF_8), name));
+        Row row = rowOf(write.key(), record);
+        List<Object> values = row.values(table.database());
         String sql = INSERT;
         if (!write.expected().equals(Version.ABSENT)) {
             sql = write.expected().keepsAge(record) ? UPDATE_KEEPING_AGE : UPDATE;
             values.add(write.expected().text());
             boolean isGrant = !write.expected().text().startsWith(record.generation() + "/");
             if (isGrant && !record.incarnation().isEmpty()) {
-                long start = server.now().start(); // first: if it changes now, the server refuses
-                if (hasLostContact()
-                        || (record.namesLease()
-                                && record.generation() < life(write.key()).start())) {
-                    return Written.REFUSED; // decided before this client knew of the start
+                Optional<String> epoch = epochFor(record);
+                if (epoch.isEmpty()) {
+                    return Written.REFUSED;
                 }
-                requireNotAheadOfClock(record);
                 sql += ON_SERVER;
-                values.add(record.incarnation() + " " + start);
+                values.add(epoch.get());
             }
         }
         Deadline fast = new Deadline(FAST, clock);
-        if (!isApplied(connection, sql, values)) {
-            return Written.REFUSED;
+        return isApplied(connection, sql, values) ? applied(connection, row, fast) : Written.REFUSED;
+    }
+
+    @Override
+    public boolean canCreate(String key) {
+        return options.canCreate();
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws Exception {
+        return connections.ask(timeout, connection -> create(connection, rowOf(key, record), cleanup));
+    }
+
+    private Written create(Connection connection, Row row, Version cleanup) throws SQLException {
+        requireWritable();
+        List<Object> ofCleanup = List.of(KeyNames.of(LeaseAdmin.CLEANUP), cleanup.text());
+        List<Object> values = row.values(table.database());
+        values.addAll(ofCleanup);
+        String sql = CREATE;
+        if (!row.record().incarnation().isEmpty()) {
+            Optional<String> epoch = epochFor(row.record());
+            if (epoch.isEmpty()) {
+                return Written.REFUSED;
+            }
+            sql += ON_SERVER;
+            values.add(epoch.get());
         }
-        connections.supply().keepFor(write.key(), timeOfHeartbeats(record));
+        Deadline fast = new Deadline(FAST, clock);
+        boolean isCreated = switch (table.database()) {
+            case POSTGRESQL -> {
+                values.addAll(List.of(row.name(), row.version()));
+                values.addAll(ofCleanup);
+                String all = "begin isolation level read committed; insert" + sql + UNDO_IF_STALE;
+                yield changedRows(connection, all, values) == 1; // 2 if the insert was undone
+            }
+            // without "ignore", MariaDB's driver logs a warning for each key that has a record
+            case MYSQL -> isApplied(connection, "insert ignore" + sql + " lock in share mode", values);
+            case H2 -> isApplied(connection, "insert" + sql + " for update", values);
+        };
+        return isCreated ? applied(connection, row, fast) : Written.REFUSED;
+    }
+
+    /** Sends all statements of a transaction in one request. */
+    private int changedRows(Connection connection, String transaction, List<Object> values) throws SQLException {
+        try (PreparedStatement all = statements.prepare(connection, transaction, values.toArray())) {
+            int rows = 0;
+            for (all.execute(); all.getUpdateCount() >= 0; all.getMoreResults()) {
+                rows += all.getUpdateCount();
+            }
+            return rows;
+        } catch (SQLException e) {
+            try (Statement statement = connection.createStatement()) {
+                statement.execute("rollback"); // or the connection would refuse its next user
+            } catch (SQLException broken) {
+                e.addSuppressed(broken);
+            }
+            throw e;
+        }
+    }
+
+    private void requireWritable() throws SQLException {
+        if (isReadOnly.getAndSet(false)) {
+            throw new SQLException("the server is read-only (read_only is on); leases need the primary", "25006");
+        }
+    }
+
+    private Row rowOf(String key, LeaseRecord record) {
+        return new Row(
+                key, KeyNames.of(key), nextVersion(record), record, new String(RecordCodec.encode(record), UTF_8));
+    }
+
+    /** The value for {@link #ON_SERVER}. Empty if the grant was decided before this client knew of the server's start. */
+    private Optional<String> epochFor(LeaseRecord grant) throws SQLException {
+        long start = server.now().start(); // first: if it changes now, the server refuses
+        if (hasLostContact()
+                || (grant.namesLease() && grant.generation() < life(grant.key()).start())) {
+            return Optional.empty();
+        }
+        requireNotAheadOfClock(grant);
+        return Optional.of(grant.incarnation() + " " + start);
+    }
+
+    private Written applied(Connection connection, Row row, Deadline fast) {
+        LeaseRecord record = row.record();
+        connections.supply().keepFor(row.key(), timeOfHeartbeats(record));
         boolean isHeartbeat = record.namesLease() && record.beat() > 0; // nobody waits for it
         if (!options.scope().isEmpty() && !isHeartbeat) {
-            String message = Notifications.message(name, version, new String(json, UTF_8));
-            if (fast.isOver()) {
-                connections.tell(write.key(), TIME_TO_NOTIFY, next -> notify(next, message));
+            String message = Notifications.message(row.name(), row.version(), row.json());
+            boolean hasWaiters = !record.queue().isEmpty() || !record.claim().isZero();
+            if (hasWaiters && !fast.isOver()) {
+                notifier.sendNow(connection, row.key(), message);
             } else {
-                notify(connection, message);
+                notifier.sendSoon(row.key(), message);
             }
         }
-        return Written.as(new Version(version).noting(record));
+        return Written.as(new Version(row.version()).noting(record));
     }
 
     /**
@@ -240,7 +323,7 @@ final class JdbcRecordStore implements RecordStore {
     }
 
     private boolean isApplied(Connection connection, String sql, List<Object> values) throws SQLException {
-        try (PreparedStatement statement = prepare(connection, sql, values.toArray())) {
+        try (PreparedStatement statement = statements.prepare(connection, sql, values.toArray())) {
             return statement.executeUpdate() > 0;
         } catch (SQLException e) {
             if (!SqlErrors.hasState(e, "23...")) {
@@ -258,24 +341,30 @@ final class JdbcRecordStore implements RecordStore {
         return record.queue().stream().map(LeaseRecord.Waiter::ttl).reduce(record.ttl(), Durations::max);
     }
 
-    /**
-     * In a transaction of its own, which has nothing to force to the disk: PostgreSQL commits those with notifications one after the other, in
-     * all databases of the server.
-     */
-    private void notify(Connection connection, String message) {
-        try (PreparedStatement notify = prepare(connection, NOTIFY, message)) {
-            boolean unused = notify.execute();
-        } catch (SQLException e) {
-            LOG.debug("a record was written, but nobody was notified", e);
-        }
-    }
-
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws Exception {
         return connections.ask(timeout, connection -> {
             connections.supply().keepFor(key, Duration.ZERO);
-            try (PreparedStatement delete = prepare(connection, DELETE, KeyNames.of(key), expected.text())) {
+            try (PreparedStatement delete = statements.prepare(connection, DELETE, KeyNames.of(key), expected.text())) {
                 return delete.executeUpdate() == 1;
+            }
+        });
+    }
+
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+        if (expected.isEmpty()) {
+            return;
+        }
+        List<String> values = new ArrayList<>();
+        expected.keySet().forEach(key -> values.add(KeyNames.of(key)));
+        expected.forEach((key, version) -> values.add(KeyNames.of(key) + " " + version.text()));
+        String marks = String.join(", ", Collections.nCopies(expected.size(), "?"));
+        String sql = table.database()
+                .deleteWhere("name in (" + marks + ") and concat(name, ' ', version) in (" + marks + ")");
+        int unused = connections.ask(timeout, connection -> {
+            try (PreparedStatement delete = statements.prepare(connection, sql, values.toArray())) {
+                return delete.executeUpdate();
             }
         });
     }
@@ -294,7 +383,7 @@ final class JdbcRecordStore implements RecordStore {
 
     private List<String> names(Connection connection, String after) throws SQLException {
         List<String> names = new ArrayList<>();
-        try (PreparedStatement select = prepare(connection, NAMES, after);
+        try (PreparedStatement select = statements.prepare(connection, NAMES, after);
                 ResultSet rows = select.executeQuery()) {
             while (rows.next()) {
                 names.add(rows.getString(1));
@@ -336,6 +425,7 @@ final class JdbcRecordStore implements RecordStore {
     @Override
     public void close() {
         notifications.ifPresent(Notifications::close);
+        notifier.close();
         connections.close();
     }
 }

@@ -21,7 +21,7 @@ final class Pooler {
 
     /** Also true if that cannot be ruled out. */
     static boolean sharesSessions(Connection connection, ConnectionSupply supply) throws SQLException {
-        if (!HAS_DRIVER || !connection.isWrapperFor(PGConnection.class)) {
+        if (!isOfUsualDriver(connection)) {
             return true;
         }
         int own = process(connection);
@@ -34,6 +34,11 @@ final class Pooler {
         } finally {
             second.ifPresent(supply::discard);
         }
+    }
+
+    /** Whether the connection is one of {@code org.postgresql:postgresql}. */
+    static boolean isOfUsualDriver(Connection connection) throws SQLException {
+        return HAS_DRIVER && connection.isWrapperFor(PGConnection.class);
     }
 
     /** A pooler that shares sessions gives out the one used last, or each in turn. Either shows in this order of questions. */

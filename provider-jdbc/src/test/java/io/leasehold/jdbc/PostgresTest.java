@@ -2,29 +2,39 @@ package io.leasehold.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.RecordStore.Written;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.postgresql.PGConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** What the kit does not ask: the application's own connections and rights, and a server that stands still. */
@@ -97,6 +107,7 @@ class PostgresTest {
         try (WriteLeaseProvider provider = JdbcLeases.in(pool).open();
                 LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("cheap", LONG).close();
+            await("the release is notified").until(() -> pool.returned.size() == pool.given.get());
             int before = pool.given.get();
             Lease lease = leases.tryAcquire("cheap").orElseThrow();
             assertThat(pool.given).hasValue(before + 1);
@@ -144,6 +155,52 @@ class PostgresTest {
         } finally {
             SqlFixture.run(server.url(), "grant execute on function pg_notify to public");
         }
+    }
+
+    @Test
+    void writesWithoutWaitersAreNotifiedTogetherAndBeforeTheStoreCloses() throws Exception {
+        Queue<Runnable> timers = new ConcurrentLinkedQueue<>();
+        LeaseScheduler byHand = new LeaseScheduler() {
+            @Override
+            public Timer schedule(Runnable task, Duration delay) {
+                timers.add(task);
+                return () -> timers.remove(task);
+            }
+
+            @Override
+            public void close() {}
+        };
+        try (Connection listener = DriverManager.getConnection(server.url());
+                Statement statement = listener.createStatement()) {
+            statement.execute("listen \"told-late\"");
+            try (JdbcRecordStore store = JdbcLeases.using(new Pool())
+                    .table("told-late")
+                    .connect(ProviderContext.of(LeaseClock.system(), byHand))) {
+                Version first = NewKeysTest.insert(store, "a");
+                Written second = store.compareAndSet("a", first, LeaseRecord.neverUsed("a"), LONG);
+                NewKeysTest.insert(store, "b");
+                assertThat(timers).hasSize(1);
+                timers.remove().run();
+                assertThat(hear(listener, 2))
+                        .satisfiesExactly(
+                                a -> assertThat(a)
+                                        .startsWith("a "
+                                                + second.version().orElseThrow().text()),
+                                b -> assertThat(b).startsWith("b "));
+                NewKeysTest.insert(store, "c");
+            }
+            assertThat(hear(listener, 1)).singleElement().asString().startsWith("c ");
+        }
+    }
+
+    private static List<String> hear(Connection listener, int count) {
+        List<String> heard = new CopyOnWriteArrayList<>();
+        await().atMost(LONG).until(() -> {
+            Stream.of(listener.unwrap(PGConnection.class).getNotifications())
+                    .forEach(message -> heard.add(message.getParameter()));
+            return heard.size() >= count;
+        });
+        return heard;
     }
 
     @Test

@@ -1,0 +1,117 @@
+package io.leasehold.jdbc;
+
+import io.leasehold.LeaseScheduler;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the messages that {@link Notifications} hears. Thread-safe.
+ *
+ * <p>They go in transactions of their own, which need no fsync: PostgreSQL commits those with notifications one after the other, in all databases of
+ * the server.
+ */
+final class Notifier {
+
+    /** For so long, messages that are not urgent are collected for one statement. */
+    private static final Duration DELAY = Duration.ofMillis(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
+
+    private static final String NOTIFY = "select pg_notify(?, message) from unnest(cast(? as text[])) message";
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT_AT_CLOSE = Duration.ofMillis(500);
+
+    /** Under this name, which no key has, a connection of a busy pool is kept for the collected messages. */
+    private static final String COLLECTED = "";
+
+    private final Connections connections;
+    private final Statements statements;
+    private final String channel;
+    private final LeaseScheduler scheduler;
+
+    /** The last message of each key. */
+    private final Map<String, String> collected = new LinkedHashMap<>();
+
+    private boolean isScheduled;
+
+    Notifier(Connections connections, Statements statements, String channel, LeaseScheduler scheduler) {
+        this.connections = connections;
+        this.statements = statements;
+        this.channel = channel;
+        this.scheduler = scheduler;
+    }
+
+    /** Waits until the message is sent. A failure is only logged, because the write counts all the same. */
+    void sendNow(Connection connection, String key, String message) {
+        synchronized (this) {
+            collected.remove(key); // it would come after the newer one
+        }
+        send(connection, List.of(message));
+    }
+
+    /** Does not block. A later message for the key replaces this one. */
+    synchronized void sendSoon(String key, String message) {
+        collected.put(key, message);
+        if (!isScheduled) {
+            isScheduled = true;
+            connections.supply().keepFor(COLLECTED, TIMEOUT);
+            scheduler.schedule(this::startSending, DELAY);
+        }
+    }
+
+    private void startSending() {
+        synchronized (this) {
+            isScheduled = false;
+        }
+        connections.tell(channel, TIMEOUT, this::sendCollected);
+    }
+
+    private void sendCollected(Connection connection) {
+        List<String> messages;
+        synchronized (this) {
+            messages = List.copyOf(collected.values());
+            collected.clear();
+            if (!isScheduled) {
+                connections.supply().keepFor(COLLECTED, Duration.ZERO);
+            }
+        }
+        if (!messages.isEmpty()) {
+            send(connection, messages);
+        }
+    }
+
+    private void send(Connection connection, List<String> messages) {
+        try (PreparedStatement notify =
+                statements.prepare(connection, NOTIFY, channel, connection.createArrayOf("text", messages.toArray()))) {
+            boolean unused = notify.execute();
+        } catch (SQLException e) {
+            LOG.debug("a record was written, but nobody was notified", e);
+        }
+    }
+
+    /** Sends what is collected: a process often ends right after its release. */
+    void close() {
+        synchronized (this) {
+            if (collected.isEmpty()) {
+                return;
+            }
+        }
+        try {
+            boolean unused = connections.ask(TIMEOUT_AT_CLOSE, connection -> {
+                sendCollected(connection);
+                return true;
+            });
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (Exception e) {
+            LOG.debug("the last writes were not notified", e);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package io.leasehold.jdbc;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Prepares statements for one table. Thread-safe. */
+final class Statements {
+
+    private final Table table;
+    private final boolean sharesSessions;
+    private final Map<String, String> completed = new ConcurrentHashMap<>();
+
+    /** See {@link Pooler} for sessions that are shared. */
+    Statements(Table table, boolean sharesSessions) {
+        this.table = table;
+        this.sharesSessions = sharesSessions;
+    }
+
+    /** Completes the text as {@link Table#sql} does, and sets the values. The caller closes the statement. */
+    PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(completed.computeIfAbsent(sql, table::sql));
+        if (sharesSessions) {
+            Pooler.leaveUnprepared(statement);
+        }
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i]);
+        }
+        return statement;
+    }
+}
