@@ -23,6 +23,8 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -185,13 +187,23 @@ final class Acquirer {
                 caller.timing.publishedTtl(),
                 term,
                 reclaim,
-                spec.attributes(),
+                published(spec),
                 queues && !caller.waitsOutHolder() ? Turn.JOIN : Turn.NONE,
                 queues ? caller.patience() : Patience.ENDLESS);
         keys.attemptBegins(request.leaseId());
         Start start = clock.start();
         threads.emit(() -> new LeaseEvent.AttemptSent(request.key(), request.leaseId(), request.term(), start.nano()));
         return new Attempt(caller, request, start);
+    }
+
+    /** The attributes that the record gets. */
+    static Map<String, String> published(LeaseSpec spec) {
+        if (!spec.isShortLived()) {
+            return spec.attributes();
+        }
+        Map<String, String> marked = new HashMap<>(spec.attributes());
+        marked.put(LeaseSpec.SHORT_LIVED, "");
+        return marked;
     }
 
     /** A turn that comes soon needs no write. A later one would have too little of its window left. */

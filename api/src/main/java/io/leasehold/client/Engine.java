@@ -50,6 +50,7 @@ final class Engine implements LeaseClient {
     private final Releaser releaser;
     private final HeldLeases leases;
     private final Waiters waiters;
+    private final SweepSchedule sweeps;
     private final CheckpointHook checkpointHook;
     private final Optional<ShutdownHook> shutdownHook;
     private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
@@ -62,6 +63,7 @@ final class Engine implements LeaseClient {
         this.holder = builder.holder == null ? HolderId.random() : builder.holder;
         RandomGenerator random = builder.random;
         Supplier<LeaseId> leaseIds = () -> new LeaseId(random.nextLong(), random.nextLong());
+        this.sweeps = new SweepSchedule(provider, threads);
         this.releaser = new Releaser(provider, threads, clock, calls, leaseIds, this::released);
         KeepAlive keepAlive =
                 new KeepAlive(provider, threads, clock, random, leaks, this::countHeld, builder.shareFrom);
@@ -78,6 +80,7 @@ final class Engine implements LeaseClient {
 
     private void released(String key, boolean isHandedOn) {
         waiters.released(key, isHandedOn);
+        sweeps.update();
     }
 
     void restoredFromCheckpoint() {
@@ -227,8 +230,9 @@ final class Engine implements LeaseClient {
         CompletableFuture<Void> underWay = threads.isInside()
                 ? CompletableFuture.completedFuture(null) // this may be one of them
                 : calls.ended();
-        CompletableFuture<Void> all =
-                CompletableFuture.allOf(released, underWay).thenCompose(done -> onRequestThreads(releaser.retries()));
+        CompletableFuture<Void> all = CompletableFuture.allOf(released, underWay)
+                .thenCompose(done -> onRequestThreads(releaser.retries()))
+                .thenCompose(done -> onRequestThreads(sweeps.lastSweeps()));
         // after the longest ttl the keys are free anyway
         Duration longest = open.stream()
                 .map(lease -> lease.timing.publishedTtl())

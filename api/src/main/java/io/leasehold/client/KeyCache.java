@@ -19,14 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyCache {
 
-    private static final int MOST_KEYS = 100_000;
+    private static final int MOST_KEYS = 10_000;
+    private static final int MOST_UNCONFIRMED_RELEASES = 100_000;
 
     private static final Set<LeaseId> HELD_BY_THIS_JVM = ConcurrentHashMap.newKeySet();
 
     /** A record may name them until their release is confirmed. Of those that stay unconfirmed, the oldest are forgotten. */
-    private static final Cache<LeaseId, Boolean> ENDED_IN_THIS_JVM = cache();
+    private static final Cache<LeaseId, Boolean> ENDED_IN_THIS_JVM = cache(MOST_UNCONFIRMED_RELEASES);
 
-    private final Cache<String, Seen> keys = cache();
+    private final Cache<String, Seen> keys = cache(MOST_KEYS);
     private final Set<LeaseId> underWay = new HashSet<>();
 
     /** What the client knows of a key: the generation that the record showed last, the highest token ever, and whether this client was granted it. */
@@ -34,9 +35,9 @@ final class KeyCache {
 
     private static final Seen NOTHING = new Seen(0, null, false);
 
-    private static <K, V> Cache<K, V> cache() {
+    private static <K, V> Cache<K, V> cache(int entries) {
         return Caffeine.newBuilder()
-                .maximumSize(MOST_KEYS)
+                .maximumSize(entries)
                 .executor(Runnable::run)
                 .build();
     }

@@ -13,6 +13,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
+import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -273,6 +274,11 @@ final class ProviderConnection implements AutoCloseable {
             unknown = unknown.withdraw(capability, "unknown until the client is connected to " + builder.backEnd);
         }
         return unknown;
+    }
+
+    Optional<Sweeper> sweeper() {
+        WriteLeaseProvider opened = provider;
+        return opened == null ? Optional.empty() : opened.sweeper();
     }
 
     Optional<LeaseAdmin> admin() {

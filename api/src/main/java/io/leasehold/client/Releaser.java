@@ -189,7 +189,7 @@ final class Releaser {
                 Durations.max(provider.traits().smallestTtl(), Duration.ofMillis(left.toMillis() + 1)),
                 guard.token().term(),
                 Reclaim.OWN_HOLDER,
-                markedAsMinimumHold(lease.spec.attributes()));
+                markedAsMinimumHold(lease.spec));
         KeyCache.granted(rest.leaseId());
         long sent = clock.nanoTime();
         boolean isReplaced = false;
@@ -205,13 +205,16 @@ final class Releaser {
     }
 
     /** The application's attributes stay if there is room for them. */
-    private static Map<String, String> markedAsMinimumHold(Map<String, String> attributes) {
-        Map<String, String> marked = new HashMap<>(attributes);
+    private static Map<String, String> markedAsMinimumHold(LeaseSpec spec) {
+        Map<String, String> marked = new HashMap<>(Acquirer.published(spec));
         marked.put(LeaseSpec.MINIMUM_HOLD, "");
         int bytes = marked.entrySet().stream()
                 .mapToInt(entry -> (entry.getKey() + entry.getValue()).getBytes(StandardCharsets.UTF_8).length)
                 .sum();
-        return bytes <= AcquireRequest.MAX_ATTRIBUTE_BYTES ? marked : Map.of(LeaseSpec.MINIMUM_HOLD, "");
+        if (bytes > AcquireRequest.MAX_ATTRIBUTE_BYTES) {
+            marked.keySet().retainAll(Set.of(LeaseSpec.MINIMUM_HOLD, LeaseSpec.SHORT_LIVED));
+        }
+        return marked;
     }
 
     /** How long {@link #releaseNow} takes at most. */

@@ -31,6 +31,7 @@ final class AcquireCall extends Call<AcquireResult> {
 
     private final Protocol protocol;
     private final AcquireRequest request;
+    private boolean isUnknown;
 
     AcquireCall(Protocol protocol, AcquireRequest request, Duration timeout) {
         super(protocol, "acquire", request.key(), timeout);
@@ -56,7 +57,8 @@ final class AcquireCall extends Call<AcquireResult> {
     @Override
     Optional<Known> remembered() {
         Optional<Known> known = memory.recall(key);
-        if (known.isEmpty() && protocol.createsFirst && request.seenGeneration() == 0) {
+        isUnknown = known.isEmpty() && request.seenGeneration() == 0;
+        if (isUnknown && protocol.triesToCreate(key)) {
             return Optional.of(new Known(LeaseRecord.neverUsed(key), Version.ABSENT));
         }
         return known.filter(last -> LeaseRules.signOfLife(last.record()).isEmpty()
@@ -71,6 +73,9 @@ final class AcquireCall extends Call<AcquireResult> {
     @Override
     Transition<AcquireResult> decide(Found found) {
         LeaseRecord record = found.record();
+        if (isUnknown) {
+            protocol.metUnknownKey(record.generation() == 0);
+        }
         if (request.term() < lowestTerm()) {
             return new Transition<>(Optional.empty(), new AcquireResult.Fenced(request.term(), lowestTerm()));
         }
@@ -164,7 +169,7 @@ final class AcquireCall extends Call<AcquireResult> {
                 return store.join(key, before.version(), next, timeout);
             }
         }
-        return store.compareAndSet(key, before.version(), next, timeout);
+        return super.send(before, next, timeout);
     }
 
     @Override

@@ -28,10 +28,10 @@ import java.util.Optional;
  * <p>If a {@link Session} keeps the lease, it is read after the record. Whoever changes the lease of somebody else writes the session first, on the
  * version that it has judged, and then the record, on the version from before that. So the holder cannot extend the lease unnoticed.
  *
- * <p>The first grant of a key takes two more requests if the store deletes records. Its token has to be above those from before the key was forgotten,
- * and the record of the cleanup tells how high they were. It counts only if it is read while the key has a record already: then nobody can forget the
- * key unnoticed. So the call first creates a record without a grant. The record of the cleanup also has the store's lowest term, so a first grant
- * reads it in every store.
+ * <p>The token of a first grant has to be above those from before the key was forgotten. The record of the cleanup tells how high they were, and it has
+ * the store's lowest term. It is always written before a key is forgotten. So a remembered copy will do if the store compares its version together with
+ * the grant ({@link RecordStore#create}). In other stores it counts only if it is read while the key has a record already: then nobody can forget the
+ * key unnoticed. There the call first creates a record without a grant.
  */
 abstract class Call<R> {
 
@@ -46,6 +46,12 @@ abstract class Call<R> {
     private final Deadline deadline;
     private long leastGeneration = 1;
     private long lowestTerm = 1;
+    private long floor = 1;
+
+    /** The version that the record of the cleanup must have for the next write, if that creates the key. */
+    private Optional<Version> guard = Optional.empty();
+
+    private Optional<Known> last = Optional.empty();
     private Optional<Doubt> doubt = Optional.empty();
     private int refusals;
     private boolean isRead;
@@ -98,7 +104,9 @@ abstract class Call<R> {
 
     /** Sends the write of a decision. */
     Written send(Found before, LeaseRecord next, Duration timeout) throws Exception {
-        return store.compareAndSet(key, before.version(), next, timeout);
+        return guard.isPresent()
+                ? store.create(key, next, guard.get(), timeout)
+                : store.compareAndSet(key, before.version(), next, timeout);
     }
 
     /** The write of a decision was applied. */
@@ -106,7 +114,8 @@ abstract class Call<R> {
 
     /** The life is read once for each decision: the record must name the one that its generation is for. */
     final Moment moment(Duration remaining, LeaseRecord record, Life life) {
-        return new Moment(remaining, memory.wallTime(), life.leastGeneration(record)).withFloor(leastGeneration);
+        return new Moment(remaining, memory.wallTime(), life.leastGeneration(record))
+                .withFloor(Math.max(leastGeneration, floor));
     }
 
     final void raiseLeastGeneration(long generation) {
@@ -116,6 +125,11 @@ abstract class Call<R> {
     /** Of the store. It is known, and needed, only for a first grant: the records of all other keys have it. */
     final long lowestTerm() {
         return lowestTerm;
+    }
+
+    /** The record as this call has read or written it last. */
+    final Optional<Known> last() {
+        return last;
     }
 
     /** How many writes of this call were refused so far. */
@@ -144,11 +158,19 @@ abstract class Call<R> {
             if (found.record().generation() == 0
                     && change.next().get().namesLease()
                     && !key.equals(LeaseAdmin.CLEANUP)) {
-                if (mayHaveForgotten && found.version().equals(Version.ABSENT)) {
+                boolean isAbsent = found.version().equals(Version.ABSENT);
+                Optional<Known> cleanup = isAbsent && store.canCreate(key)
+                        ? cleanupToCompare(change.next().get().term())
+                        : Optional.empty();
+                if (cleanup.isEmpty() && isAbsent && mayHaveForgotten) {
                     found = createEmptyRecord();
                     continue;
                 }
-                followCleanup();
+                guard = cleanup.map(Known::version);
+                follow(
+                        cleanup.isPresent()
+                                ? cleanup.get().record()
+                                : readCleanup().record());
                 change = decide(found);
                 if (change.next().isEmpty()) {
                     return change.result(); // below the lowest term, whatever the record says
@@ -188,8 +210,11 @@ abstract class Call<R> {
         }
         isRead = true;
         isRefused = false;
+        lowestTerm = 1;
+        floor = 1;
+        guard = Optional.empty();
         LeaseRecord record = answer.map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(key));
-        memory.learn(record, version);
+        learn(record, version);
         answer.ifPresent(memory::saw);
         Optional<Keeper> keeper = Optional.empty();
         if (needsSession(record)) {
@@ -201,6 +226,11 @@ abstract class Call<R> {
         return new Found(record, version, answer.map(Stored::age).orElse(Duration.ZERO), keeper);
     }
 
+    private void learn(LeaseRecord record, Version version) {
+        last = Optional.of(new Known(record, version));
+        memory.learn(record, version);
+    }
+
     private Found createEmptyRecord() throws InterruptedException {
         memory.forget(key);
         LeaseRecord empty = LeaseRecord.neverUsed(key).toBuilder()
@@ -210,15 +240,53 @@ abstract class Call<R> {
         return answer.version().isPresent() ? new Found(empty, answer.version().get()) : refused(answer);
     }
 
+    /**
+     * The record of the cleanup, which is created if there is none: not every store can compare what is absent. A remembered one is not used to refuse a
+     * term. Empty if this client may not write it.
+     */
+    private Optional<Known> cleanupToCompare(long term) throws InterruptedException {
+        Optional<Known> remembered = memory.recall(LeaseAdmin.CLEANUP)
+                .filter(known -> isStored(known) && known.record().term() <= term);
+        if (remembered.isPresent()) {
+            return remembered;
+        }
+        Known cleanup = readCleanup();
+        if (isStored(cleanup)) {
+            return Optional.of(cleanup);
+        }
+        LeaseRecord empty =
+                cleanup.record().toBuilder().attributes(Cleanup.UNLISTED).build();
+        Optional<Version> created;
+        try {
+            created = writeHarmless(Version.ABSENT, empty, "create the record of the cleanup")
+                    .version();
+        } catch (LeaseException e) {
+            return Optional.empty(); // if the store is away, the next request tells
+        }
+        created.ifPresent(version -> memory.learn(empty, version));
+        return Optional.of(created.isPresent() ? new Known(empty, created.get()) : readCleanup())
+                .filter(Call::isStored);
+    }
+
+    private static boolean isStored(Known known) {
+        return !known.version().equals(Version.ABSENT);
+    }
+
     /** Without a record of the cleanup, nothing was ever forgotten, and the lowest term is 1. */
-    private void followCleanup() throws InterruptedException {
+    private Known readCleanup() throws InterruptedException {
+        Known cleanup = read(LeaseAdmin.CLEANUP)
+                .map(stored -> new Known(stored.record(), stored.version()))
+                .orElseGet(() -> new Known(LeaseRecord.neverUsed(LeaseAdmin.CLEANUP), Version.ABSENT));
+        memory.learn(cleanup.record(), cleanup.version());
+        return cleanup;
+    }
+
+    private void follow(LeaseRecord cleanup) {
         memory.forget(key);
-        LeaseRecord cleanup =
-                read(LeaseAdmin.CLEANUP).map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(LeaseAdmin.CLEANUP));
         lowestTerm = cleanup.term();
         if (mayHaveForgotten) {
-            raiseLeastGeneration(cleanup.generation() + 1);
-            raiseLeastGeneration(store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
+            floor = Math.max(
+                    cleanup.generation() + 1, store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
         }
     }
 
@@ -266,7 +334,7 @@ abstract class Call<R> {
         if (answer.version().isEmpty()) {
             return Optional.of(refused(answer));
         }
-        memory.learn(next, answer.version().get());
+        learn(next, answer.version().get());
         applied(before.record(), next, sent);
         return Optional.empty();
     }
@@ -294,7 +362,17 @@ abstract class Call<R> {
     private Found refused(Written answer) throws InterruptedException {
         isRefused = true;
         refusals++;
-        return answer.current().isPresent() ? found(answer.current()) : read();
+        boolean wasGuarded = guard.isPresent();
+        Optional<Stored> current = answer.current();
+        if (wasGuarded && current.isPresent() && current.get().record().key().equals(LeaseAdmin.CLEANUP)) {
+            memory.learn(current.get().record(), current.get().version());
+            return found(Optional.empty());
+        }
+        Found instead = current.isPresent() ? found(current) : read();
+        if (wasGuarded && instead.version().equals(Version.ABSENT)) {
+            memory.forget(LeaseAdmin.CLEANUP); // so it was that record which had changed
+        }
+        return instead;
     }
 
     private Duration timeLeft() {

@@ -30,6 +30,11 @@ import org.slf4j.LoggerFactory;
  */
 final class Cleanup {
 
+    static final HolderId HOLDER = HolderId.of("leasehold forget");
+
+    /** Marks a record of the cleanup that no cleanup has held yet. A list then shows the keys of the applications, and no more. */
+    static final Map<String, String> UNLISTED = Map.of("unlisted", "true");
+
     private static final Logger LOG = LoggerFactory.getLogger(Cleanup.class);
     private static final Duration LONGEST_STEP = Duration.ofSeconds(10);
     private static final Duration TTL = Duration.ofMinutes(1);
@@ -40,6 +45,7 @@ final class Cleanup {
     private final RecordScan scan;
     private final String prefix;
     private final Duration idle;
+    private final Instant began;
     private final Instant before;
     private final Deadline deadline;
     private long forgotten;
@@ -52,7 +58,8 @@ final class Cleanup {
         this.scan = scan;
         this.prefix = prefix;
         this.idle = idle;
-        this.before = memory.wallTime().minus(idle);
+        this.began = memory.wallTime();
+        this.before = began.minus(idle);
         this.deadline = new Deadline(timeout, memory.clock);
     }
 
@@ -112,7 +119,7 @@ final class Cleanup {
                 LeaseRules.mayForget(record.toBuilder().queue(List.of()).build(), lowestTerm)
                         && !record.key().equals(LeaseAdmin.CLEANUP)
                         && !protocol.isOfAnotherLife(record) // it must go on refusing its old term
-                        && !row.shown().expiresAt().isAfter(before);
+                        && !row.shown().expiresAt().isAfter(LeaseRules.isShortLived(record) ? began : before);
         if (!isCandidate) {
             return false;
         }
@@ -134,7 +141,7 @@ final class Cleanup {
                 LeaseAdmin.CLEANUP,
                 LeaseId.random(),
                 last.generation(),
-                HolderId.of("leasehold forget"),
+                HOLDER,
                 TTL,
                 last.term(),
                 AcquireRequest.Reclaim.NEVER,

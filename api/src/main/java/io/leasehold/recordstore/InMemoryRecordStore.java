@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
@@ -29,6 +30,9 @@ public final class InMemoryRecordStore implements RecordStore {
         private final Map<String, List<Changes>> watchers = new ConcurrentHashMap<>();
         /** Counts the writes of all keys. So a record that is created again never gets an old version. */
         private final AtomicLong versions = new AtomicLong();
+
+        /** Held while the record of the cleanup is written, and while a key is created that depends on it. */
+        private final Object cleanup = new Object();
 
         /** A table without records. */
         public Table() {}
@@ -72,7 +76,35 @@ public final class InMemoryRecordStore implements RecordStore {
         return write(key, expected, record, true);
     }
 
+    @Override
+    public boolean canCreate(String key) {
+        return true;
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) {
+        Written answer;
+        synchronized (table.cleanup) {
+            Optional<Stored> current = read(LeaseAdmin.CLEANUP, timeout);
+            answer = current.map(Stored::version).equals(Optional.of(cleanup))
+                    ? apply(key, Version.ABSENT, record, true)
+                    : new Written(Optional.empty(), read(key, timeout).or(() -> current));
+        }
+        return tell(record, answer);
+    }
+
     private Written write(String key, Version expected, LeaseRecord record, boolean keepsAge) {
+        if (!key.equals(LeaseAdmin.CLEANUP)) {
+            return tell(record, apply(key, expected, record, keepsAge));
+        }
+        Written answer;
+        synchronized (table.cleanup) {
+            answer = apply(key, expected, record, keepsAge);
+        }
+        return tell(record, answer);
+    }
+
+    private Written apply(String key, Version expected, LeaseRecord record, boolean keepsAge) {
         Version next = Version.of(table.versions.incrementAndGet());
         Row now = table.rows.compute(key, (same, current) -> {
             if (!expected.equals(current == null ? Version.ABSENT : current.version())) {
@@ -85,8 +117,18 @@ public final class InMemoryRecordStore implements RecordStore {
         if (now == null || !now.version().equals(next)) {
             return now == null ? Written.REFUSED : Written.refusedFor(stored(now));
         }
-        table.watchers.getOrDefault(key, List.of()).forEach(watcher -> watcher.wrote(() -> stored(now)));
-        return Written.as(next);
+        return new Written(Optional.of(next), Optional.of(stored(now)));
+    }
+
+    /** Tells the watchers of a write that was applied. Its answer has the record that was written, which the caller does not get. */
+    private Written tell(LeaseRecord record, Written answer) {
+        if (answer.version().isEmpty()) {
+            return answer;
+        }
+        table.watchers
+                .getOrDefault(record.key(), List.of())
+                .forEach(watcher -> watcher.wrote(answer.current()::orElseThrow));
+        return Written.as(answer.version().get());
     }
 
     @Override

@@ -34,6 +34,10 @@ final class Memory {
     private final Observations observations;
     private volatile HolderWitness witness;
     private final Cache<String, Known> records;
+
+    /** The records that name a lease of this process. Other keys never push them out. */
+    private final Cache<String, Known> ownRecords;
+
     private final Cache<LeaseId, Long> heartbeats;
 
     /** When own attempts joined a queue. All who stand behind them joined later. */
@@ -49,8 +53,9 @@ final class Memory {
                 settings.observations.orElseGet(() -> Observations.inMemory(clock, settings.rememberedKeys));
         this.witness = settings.witness;
         this.records = cache(settings.rememberedKeys);
-        this.heartbeats = cache(settings.rememberedKeys);
-        this.waiting = cache(settings.rememberedKeys);
+        this.ownRecords = cache(settings.rememberedLeases);
+        this.heartbeats = cache(settings.rememberedLeases);
+        this.waiting = cache(settings.rememberedLeases);
     }
 
     /** A cache that needs no thread. */
@@ -70,14 +75,18 @@ final class Memory {
     }
 
     Optional<Known> recall(String key) {
-        return Optional.ofNullable(records.getIfPresent(key));
+        Known own = ownRecords.getIfPresent(key);
+        return Optional.ofNullable(own == null ? records.getIfPresent(key) : own);
     }
 
     void learn(LeaseRecord record, Version version) {
-        records.put(record.key(), new Known(record, version));
+        boolean isOwn = record.leaseId().filter(id -> issued(id) || waited(id)).isPresent();
+        (isOwn ? ownRecords : records).put(record.key(), new Known(record, version));
+        (isOwn ? records : ownRecords).invalidate(record.key());
     }
 
     void forget(String key) {
+        ownRecords.invalidate(key);
         records.invalidate(key);
     }
 

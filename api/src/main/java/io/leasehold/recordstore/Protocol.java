@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * The calls of one provider. {@link Call} tells how each becomes reads and writes of records. {@link LeaseRules} decides what happens to a record, and
@@ -42,14 +43,16 @@ final class Protocol {
     final RecordStore store;
     final Memory memory;
     final OwnSessions sessions;
-    final boolean createsFirst;
+    final ShortLivedKeys shortLived;
+    private final boolean createsFirst;
 
     /** Also if this client may not delete records: others may, or did. */
     final boolean mayHaveForgotten;
 
     private final String incarnation;
+    private volatile boolean wasLastUnknownKeyNew;
 
-    Protocol(RecordStoreProvider.Builder settings) {
+    Protocol(RecordStoreProvider.Builder settings, BooleanSupplier forgetsKeys) {
         this.store = settings.store;
         this.memory = new Memory(settings);
         this.sessions = new OwnSessions(store, memory, settings.checksPerSecond);
@@ -57,6 +60,22 @@ final class Protocol {
         this.mayHaveForgotten = settings.traits.capabilities().contains(Capability.FORGETS_KEYS)
                 || settings.traits.withdrawn().containsKey(Capability.FORGETS_KEYS);
         this.incarnation = settings.incarnation;
+        this.shortLived = new ShortLivedKeys(this, forgetsKeys);
+    }
+
+    /**
+     * Whether an acquire of a key that this provider does not know begins with a write. That saves a read if the key is new. Otherwise it costs a
+     * request, unless the refusal tells the record. So the provider expects what it has met last.
+     */
+    boolean triesToCreate(String key) {
+        return store.canCreate(key)
+                ? (createsFirst || wasLastUnknownKeyNew)
+                        && memory.recall(LeaseAdmin.CLEANUP).isPresent()
+                : createsFirst;
+    }
+
+    void metUnknownKey(boolean isNew) {
+        wasLastUnknownKeyNew = isNew;
     }
 
     /** The least generation of a new token is 1, unless tokens from elsewhere have to be below it. */
@@ -90,7 +109,8 @@ final class Protocol {
 
     /** Frees the key. If the lease id does not hold it, a delayed acquire with that id is refused from now on (rules 7.1, 7.2, 10.6). */
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
-        return new Call<ReleaseResult>(this, "release", request.key(), timeout) {
+        Deadline deadline = new Deadline(timeout, memory.clock);
+        Call<ReleaseResult> call = new Call<>(this, "release", request.key(), timeout) {
             @Override
             Optional<Known> remembered() {
                 return memory.recall(key);
@@ -117,7 +137,11 @@ final class Protocol {
                 memory.ended(request.leaseId());
                 sessions.unnamed(request.leaseId());
             }
-        }.run();
+        };
+        ReleaseResult result = call.run();
+        call.last().ifPresent(shortLived::freed);
+        shortLived.helpIfBehind(deadline);
+        return result;
     }
 
     /**

@@ -11,6 +11,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.Follower.Interest;
+import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -33,7 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * {@link AcquireResult.HeldByOther#retryAfter()} says how much of it is left.
  *
  * <p>Requests: a heartbeat or a release is one write. An acquire of a free key is one write if this provider has seen the key before,
- * else a read and a write. The first grant of a key also reads the store's lowest term. If somebody else was faster, a write is followed by a read and another write.
+ * else a read and a write. The first grant of a key is one write if the store {@linkplain RecordStore#canCreate can create it}, else up to four requests. If somebody else was faster, a write is followed by a read and another write.
  *
  * <p>If a write gets no answer, the record is read to find out what became of it.
  *
@@ -52,7 +53,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     private RecordStoreProvider(Builder settings, ProviderTraits traits) {
         this.store = settings.store;
         this.context = settings.context;
-        this.protocol = new Protocol(settings);
+        this.protocol = new Protocol(settings, () -> keeps(Capability.FORGETS_KEYS));
         this.admin = new StoreAdmin(protocol, this::requireOpen, () -> keeps(Capability.FORGETS_KEYS));
         this.declared = traits.capabilities();
         this.traits = traits;
@@ -185,6 +186,11 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         return Optional.of(admin);
     }
 
+    @Override
+    public Optional<Sweeper> sweeper() {
+        return Optional.of(protocol.shortLived);
+    }
+
     private void requireOpen() {
         if (closed.get()) {
             throw new IllegalStateException("the provider is closed");
@@ -206,7 +212,8 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     public static final class Builder {
 
         private static final Duration SMALLEST_TTL = Duration.ofMillis(500);
-        private static final int REMEMBERED_KEYS = 262_144;
+        private static final int REMEMBERED_LEASES = 262_144;
+        private static final int REMEMBERED_KEYS = 10_000;
 
         /** The next waiter looks twice while a claim lasts, which is a quarter of the ttl, and once when the lease should be over. */
         private static final int LOOKS_PER_TTL = 9;
@@ -216,6 +223,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         ProviderTraits traits = ProviderTraits.of(SMALLEST_TTL);
         HolderWitness witness = HolderWitness.NONE;
         Optional<Observations> observations = Optional.empty();
+        int rememberedLeases = REMEMBERED_LEASES;
         int rememberedKeys = REMEMBERED_KEYS;
         double checksPerSecond = Double.POSITIVE_INFINITY;
         boolean createsFirst;
@@ -259,8 +267,8 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         }
 
         /**
-         * How many keys, own leases and observations are remembered, each; 262,144 by default. Forgetting costs one read per
-         * heartbeat, or one ttl per takeover.
+         * How many own leases, other keys and observations are remembered, each. By default these are 262,144 leases, and 10,000 of the others.
+         * Forgetting costs one read per heartbeat or acquire, or one ttl per takeover.
          *
          * @param rememberedKeys at least 1; above the number of leases this process holds at once
          * @throws IllegalArgumentException if it is below 1
@@ -269,6 +277,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
             if (rememberedKeys < 1) {
                 throw new IllegalArgumentException("rememberedKeys is " + rememberedKeys + "; the least is 1");
             }
+            this.rememberedLeases = rememberedKeys;
             this.rememberedKeys = rememberedKeys;
             return this;
         }

@@ -24,9 +24,6 @@ final class StoreAdmin implements LeaseAdmin {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreAdmin.class);
 
-    /** Marks a record of the cleanup that exists only for the lowest term. A list after an import then shows the keys of the file, and no more. */
-    private static final Map<String, String> UNLISTED = Map.of("unlisted", "true");
-
     private final RecordStore store;
     private final Protocol protocol;
     private final RecordScan scan;
@@ -89,9 +86,8 @@ final class StoreAdmin implements LeaseAdmin {
     }
 
     private static boolean isListed(LeaseRecord record) {
-        boolean isOnlyLowestTerm =
-                record.key().equals(CLEANUP) && record.attributes().equals(UNLISTED);
-        return !Protocol.isUnused(record) && !Session.isSession(record) && !isOnlyLowestTerm;
+        boolean isUnlisted = record.key().equals(CLEANUP) && record.attributes().equals(Cleanup.UNLISTED);
+        return !Protocol.isUnused(record) && !Session.isSession(record) && !isUnlisted;
     }
 
     @Override
@@ -140,7 +136,7 @@ final class StoreAdmin implements LeaseAdmin {
             throws InterruptedException {
         requireOpen.run();
         // must precede the scan: a first grant then either reads this term, or has a record that the scan finds
-        long lowest = protocol.publishTerm(CLEANUP, requireTerm(term), UNLISTED, timeout)
+        long lowest = protocol.publishTerm(CLEANUP, requireTerm(term), Cleanup.UNLISTED, timeout)
                 .term();
         scan.forEachPage("", () -> within(timeout).required("listing the keys"), unreadable, page -> {
             for (RecordScan.Row row : scan.read(page, within(timeout), unreadable)) {

@@ -445,6 +445,11 @@ public final class LeaseRules {
         return record.namesLease() && record.beat() == 0 && record.attributes().containsKey(LeaseSpec.MINIMUM_HOLD);
     }
 
+    /** Whether the last grant of the key has said that it is {@linkplain LeaseSpec#shortLived short-lived}. */
+    public static boolean isShortLived(LeaseRecord record) {
+        return record.attributes().containsKey(LeaseSpec.SHORT_LIVED);
+    }
+
     /**
      * Whether a write only comes from a bystander, such as a waiter that joins or leaves. A store that tells ages then lets the age go on, so that
      * nobody but the holder can put off an expiry.

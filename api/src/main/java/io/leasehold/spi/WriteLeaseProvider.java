@@ -120,6 +120,15 @@ public interface WriteLeaseProvider extends LeaseProvider {
     }
 
     /**
+     * What deletes the records of short-lived keys. Their grants have the attribute {@link LeaseSpec#SHORT_LIVED}. Does not block.
+     *
+     * @return empty if this provider keeps them as it keeps all others
+     */
+    default Optional<Sweeper> sweeper() {
+        return Optional.empty();
+    }
+
+    /**
      * One attempt to acquire. A repeated attempt is the same request, to the bit.
      *
      * @param key what to lease

@@ -6,6 +6,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
 import java.util.Optional;
@@ -76,6 +77,11 @@ final class QueuedNotifications implements WriteLeaseProvider {
     @Override
     public Optional<LeaseAdmin> admin() {
         return provider.admin();
+    }
+
+    @Override
+    public Optional<Sweeper> sweeper() {
+        return provider.sweeper();
     }
 
     @Override

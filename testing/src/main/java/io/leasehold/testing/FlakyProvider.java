@@ -7,6 +7,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -251,6 +252,11 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
     @Override
     public Optional<LeaseAdmin> admin() {
         return provider.admin();
+    }
+
+    @Override
+    public Optional<Sweeper> sweeper() {
+        return provider.sweeper();
     }
 
     @Override

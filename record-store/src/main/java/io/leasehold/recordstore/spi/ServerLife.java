@@ -13,6 +13,9 @@ import java.time.temporal.ChronoUnit;
  */
 public final class ServerLife {
 
+    /** For so long after an answer, the server's clock is taken to run as fast as ours. */
+    private static final long TRUSTED_MICROS = 1_000_000;
+
     private final LeaseClock clock;
     private volatile Told last = new Told("unknown", 0, 0, 0, 0, 0);
 
@@ -64,15 +67,14 @@ public final class ServerLife {
     /**
      * What {@link RecordStore#life} returns.
      *
-     * @return the present life; its floor is the server's time
+     * @return the present life; its floor is the server's time, or earlier if the last answer is old
      */
     public Life now() {
         Told told = last;
-        return new Life(
-                told.id(),
-                told.micros() + (clock.nanoTime() - told.atNanos()) / 1_000,
-                told.sinceNanos(),
-                told.startMicros());
+        long elapsed = (clock.nanoTime() - told.atNanos()) / 1_000;
+        // our clock may be a ninth too fast, and a token ahead of the server's time could come again after a failover
+        long doubtful = Math.max(0, elapsed - TRUSTED_MICROS) / 8;
+        return new Life(told.id(), told.micros() + elapsed - doubtful, told.sinceNanos(), told.startMicros());
     }
 
     /**

@@ -43,6 +43,13 @@ class ServerLifeTest {
     }
 
     @Test
+    void r3_5_aClockThatIsANinthTooFastBringsNoFloorAheadOfTheServer() {
+        life.tells("one", NOON);
+        clock.advance(Duration.ofHours(10));
+        assertThat(life.now().floor()).isBetween(after(Duration.ofHours(8)), after(Duration.ofHours(9)));
+    }
+
+    @Test
     void anotherServerBeginsAnotherLife() {
         life.tells("one", NOON);
         long since = life.now().seenNanos();

@@ -102,10 +102,22 @@ class RequestCountTest {
     void aHeartbeatWhoseVersionWasForgottenIsAReadAndAWrite() throws Exception {
         RecordStoreProvider forgetful = bench.builder().rememberedKeys(1).build();
         LeaseGuard guard = bench.grant(forgetful, "a");
-        forgetful.inspect("other", TIMEOUT);
+        Bench.granted(bench.acquire(forgetful, Bench.onKey("other", Bench.request("a", 0))));
         bench.store.callsSinceLast();
         assertThat(bench.beat(forgetful, guard)).isInstanceOf(StillHeld.class);
         assertThat(bench.store.callsSinceLast()).isEqualTo("1 reads, 1 writes");
+    }
+
+    @Test
+    void keysThatAreNotHeldPushNoOwnLeaseOutOfMemory() throws Exception {
+        RecordStoreProvider forgetful = bench.builder().rememberedKeys(1).build();
+        LeaseGuard guard = bench.grant(forgetful, "a");
+        for (int i = 0; i < 100; i++) {
+            forgetful.inspect("other/" + i / 10, TIMEOUT);
+        }
+        bench.store.callsSinceLast();
+        assertThat(bench.beat(forgetful, guard)).isInstanceOf(StillHeld.class);
+        assertThat(bench.store.callsSinceLast()).isEqualTo("0 reads, 1 writes");
     }
 
     @Test

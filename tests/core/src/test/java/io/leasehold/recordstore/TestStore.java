@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
@@ -61,6 +62,8 @@ final class TestStore implements RecordStore {
     /** Keys that nobody can reach. */
     Predicate<String> isSilent = key -> false;
 
+    boolean canCreate;
+
     int reads;
     int writes;
     int closes;
@@ -96,6 +99,22 @@ final class TestStore implements RecordStore {
         Optional<Version> version = write(key, expected, RecordCodec.encode(record));
         return new Written(
                 version, tells && version.isEmpty() ? stored(key).map(entry -> decoded(key, entry)) : Optional.empty());
+    }
+
+    @Override
+    public boolean canCreate(String key) {
+        return canCreate;
+    }
+
+    @Override
+    public synchronized Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) {
+        Optional<Entry> guard = stored(LeaseAdmin.CLEANUP);
+        if (stored(key).isPresent() || guard.map(Entry::version).equals(Optional.of(cleanup))) {
+            return compareAndSet(key, Version.ABSENT, record, timeout);
+        }
+        writes++;
+        return new Written(
+                Optional.empty(), guard.filter(any -> tells).map(entry -> decoded(LeaseAdmin.CLEANUP, entry)));
     }
 
     private void requireReachable(String key) {

@@ -46,6 +46,9 @@ final class Application {
                 .minimumHold(VirtualTime.seconds(scenario.minimumHold));
         chosen = chance.of(0.5) ? chosen.latestTerm() : chosen.term(world::term);
         chosen = isShortLived ? chosen.waitOutDeadHolder() : chosen;
+        if ((number + 1) % scenario.plainOneIn != 0) {
+            chosen = chosen.shortLived();
+        }
         if (scenario.atMostFor > 0 && !world.hasReleasedClients()) {
             chosen = chosen.atMostFor(VirtualTime.seconds(scenario.atMostFor));
         }

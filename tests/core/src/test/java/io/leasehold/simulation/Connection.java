@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -53,7 +55,26 @@ final class Connection implements RecordStore {
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
             throws IOException {
         long start = life.now().start();
-        return write(kindOf(server.record(key), record), key, timeout, () -> server.write(expected, record, start));
+        return write(
+                kindOf(server.record(key), record),
+                () -> server.row(key),
+                timeout,
+                () -> server.write(expected, record, start));
+    }
+
+    @Override
+    public boolean canCreate(String key) {
+        return scenario.canCreate;
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws IOException {
+        long start = life.now().start();
+        return write(
+                "grant",
+                () -> server.row(key).or(() -> server.row(LeaseAdmin.CLEANUP)),
+                timeout,
+                () -> server.create(record, cleanup, start));
     }
 
     private static String kindOf(LeaseRecord before, LeaseRecord after) {
@@ -68,14 +89,15 @@ final class Connection implements RecordStore {
 
     @Override
     public Written join(String key, Version expected, LeaseRecord record, Duration timeout) throws IOException {
-        return write("join", key, timeout, () -> server.join(expected, record));
+        return write("join", () -> server.row(key), timeout, () -> server.join(expected, record));
     }
 
-    private Written write(String what, String key, Duration timeout, Supplier<Optional<Version>> write)
+    private Written write(
+            String what, Supplier<Optional<Row>> instead, Duration timeout, Supplier<Optional<Version>> write)
             throws IOException {
         record Result(Optional<Version> version, Optional<Row> row) {}
 
-        Result result = call(what, timeout, () -> new Result(write.get(), server.row(key)));
+        Result result = call(what, timeout, () -> new Result(write.get(), instead.get()));
         boolean showsRecord = result.version().isEmpty() && scenario.refusalsShowRecord;
         return new Written(result.version(), showsRecord ? result.row().map(this::withAge) : Optional.empty());
     }
@@ -83,6 +105,18 @@ final class Connection implements RecordStore {
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws IOException {
         return call("delete", timeout, () -> server.delete(key, expected));
+    }
+
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws IOException {
+        call("delete", timeout, () -> {
+            expected.forEach((key, version) -> {
+                if (server.delete(key, version)) {
+                    world.count("records of short-lived keys deleted");
+                }
+            });
+            return true;
+        });
     }
 
     @Override

@@ -43,7 +43,11 @@ enum Mutant {
     FAILOVER_IGNORED(
             "recordstore/Call.java", "memory.wallTime(), life.leastGeneration(record))", "memory.wallTime(), 1)"),
     CRASH_RESTARTS_NO_OBSERVATION("recordstore/Memory.java", "store.life(key).name()", "store.life(key).id()"),
-    FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/Call.java", "raiseLeastGeneration(cleanup.generation() + 1);", ""),
+    FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/Call.java", "Math.max(cleanup.generation() + 1,", "Math.max(1,"),
+    FIRST_GRANT_COMPARES_NO_CLEANUP("recordstore/Call.java", "guard = cleanup.map(Known::version);", ""),
+    SWEEP_RAISES_NO_FLOOR("recordstore/FloorCall.java", "last.generation() <= record.generation()", "true"),
+    SWEEP_DELETES_A_TURN("recordstore/ShortLivedKeys.java", "|| LeaseRules.signOfLife(record).isPresent()", ""),
+    SWEEP_DELETES_A_RAISED_TERM("recordstore/ShortLivedKeys.java", "freed.term() <= cleanup.term()", "true"),
     FORGOTTEN_WITH_ITS_RAISED_TERM("spi/LeaseRules.java", "return record.term() <= lowestTerm &&", "return"),
     FIRST_GRANT_IGNORES_THE_LOWEST_TERM("recordstore/Call.java", "lowestTerm = cleanup.term();", ""),
     LOWEST_TERM_SKIPS_PRESENT_KEYS("recordstore/StoreAdmin.java", "row.record().term() < lowest &&", "false &&"),

@@ -36,6 +36,10 @@ final class Scenario {
     boolean hasEpochs;
     boolean forgetsKeys = true;
     boolean refusalsShowRecord = true;
+
+    /** Whether the store compares the record of the cleanup together with a first grant. */
+    boolean canCreate;
+
     double pollInterval = 0.02;
 
     int clients = 2;
@@ -58,6 +62,9 @@ final class Scenario {
     double atMostFor;
 
     boolean variesSpecs;
+
+    /** Of so many applications, one does not say that the key is short-lived. At 1, none says so. */
+    int plainOneIn = 1;
 
     boolean hasOperator;
     List<Fault> faults = List.of();
@@ -139,6 +146,12 @@ final class Scenario {
         isRestored = otherLeases == 0;
         faults = new ArrayList<>(faults);
         faults.add((int) chance.between(0, faults.size()), Fault.RAISE_TERM);
+    }
+
+    /** Adds guarded first grants and short-lived keys. They draw nothing from the seed's chance, so all else stays as it was chosen. */
+    void addNewKeys(long seed) {
+        canCreate = seed % 3 != 0;
+        plainOneIn = seed % 7 < 2 ? Integer.MAX_VALUE : seed % 7 == 2 ? 2 : 1;
     }
 
     /** How long a key stays closed after the last heartbeat. */

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore.Version;
@@ -118,6 +119,14 @@ final class Server {
         replace(key, Optional.of(next));
         notifyWatchers(next);
         return Optional.of(new Version(Long.toString(next.version()), beside.isEmpty() ? "" : UNSEEN));
+    }
+
+    Optional<Version> create(LeaseRecord sent, Version cleanup, long knownStart) {
+        if (!has(LeaseAdmin.CLEANUP, cleanup)) {
+            world.count("first grants refused for an old floor");
+            return Optional.empty();
+        }
+        return write(Version.ABSENT, sent, knownStart);
     }
 
     /** Adds the last waiter beside the record if others wait in it, as the store for ZooKeeper does. The version stays. */

@@ -56,6 +56,8 @@ class SimulationTest {
                         "requests without an answer",
                         "leases that reached their limit",
                         "records deleted",
+                        "records of short-lived keys deleted",
+                        "first grants refused for an old floor",
                         "restores",
                         "raised terms forgotten",
                         "writes of sessions",

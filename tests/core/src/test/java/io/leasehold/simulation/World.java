@@ -59,6 +59,7 @@ final class World {
     static World of(long seed, List<ClientCode> code) {
         Chance chance = new Chance(seed);
         Scenario scenario = Scenario.of(chance);
+        scenario.addNewKeys(seed);
         if (seed % 5 == 0) {
             scenario.addRestore(chance);
         }
