@@ -13,6 +13,7 @@ import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.Lease;
 import io.leasehold.Lease.LeaseState;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LossReason;
@@ -229,6 +230,46 @@ interface FencingRules {
         }
         kit.client("newcomer").grant(key);
         user.release(held);
+    }
+
+    /** A client deletes the records of its short-lived keys by itself, at the latest when it closes. A key that another client has taken since stays. */
+    @LeaseRule(id = "3.7", level = OPTIONAL, proves = Capability.FORGETS_KEYS)
+    @ShortRun
+    default void r3_7_shortLivedKeysGoAndTheirTokensGrow(Kit kit, KitClient user, KitClient other) {
+        kit.require(Capability.FORGETS_KEYS);
+        String key = kit.key("order/1");
+        String taken = kit.key("order/2");
+        long last = 0;
+        for (int life = 0; life < 3; life++) {
+            LeaseGuard kept;
+            try (LeaseClient leases = user.newEngine()) {
+                for (int use = 0; use <= life; use++) {
+                    try (Lease lease = Kit.unchecked(
+                                    () -> leases.tryAcquire(user.spec(key).shortLived()))
+                            .orElseThrow()) {
+                        assertThat(lease.token().generation())
+                                .as("the generation of a short-lived key")
+                                .isGreaterThan(last);
+                        last = lease.token().generation();
+                    }
+                }
+                Kit.unchecked(() -> leases.tryAcquire(user.spec(taken).shortLived()))
+                        .orElseThrow()
+                        .close();
+                kept = other.grant(taken);
+            }
+            assertEquals(
+                    kept.token().generation(),
+                    other.inspect(taken).generation(),
+                    "the generation of a key that is held again");
+            other.release(kept);
+            if (user.provider().sweeper().isPresent()) {
+                assertEquals(
+                        0,
+                        other.inspect(key).generation(),
+                        "the generation of a short-lived key whose client has closed");
+            }
+        }
     }
 
     /** A lower term is fenced, whatever the state of the record. Otherwise a deposed writer would come back to a free key. */

@@ -163,6 +163,21 @@ final class KitStore implements AutoCloseable {
         return answer("delete of '" + key + "'", () -> store.delete(key, expected, TIMEOUT));
     }
 
+    void deleteAll(Map<String, Version> expected) {
+        answer("deleteAll of " + expected.size() + " keys", () -> {
+            store.deleteAll(expected, TIMEOUT);
+            return true;
+        });
+    }
+
+    boolean canCreate(String key) {
+        return answer("canCreate of '" + key + "'", () -> store.canCreate(key));
+    }
+
+    Written create(LeaseRecord record, Version cleanup) {
+        return answer("create of '" + record.key() + "'", () -> store.create(record.key(), record, cleanup, TIMEOUT));
+    }
+
     Watch watch(String key, Changes changes) {
         return answer("watch of '" + key + "'", () -> store.watch(key, changes));
     }

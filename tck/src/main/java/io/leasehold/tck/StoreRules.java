@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.leasehold.Capability;
 import io.leasehold.HolderId;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
@@ -16,12 +17,14 @@ import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.RecordStore.Written;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -469,5 +472,80 @@ interface StoreRules {
             store.requireRefused(last, numbered(key, 99), Version.ABSENT);
         }
         assertThat(store.keys(key)).as("the keys of deleted records").isEmpty();
+    }
+
+    /** A key is created only while it has no record and the record of the cleanup has the expected version. Else a forgotten key could get a lower token. */
+    @LeaseRule(id = "S14", level = OPTIONAL, side = STORE)
+    @ShortRun
+    default void s14_aKeyIsCreatedOnlyOnThePresentRecordOfTheCleanup(Kit kit, String key) {
+        KitStore store = kit.store();
+        if (!store.canCreate(key)) {
+            throw new Kit.NotDeclared("RecordStore.create");
+        }
+        KitStore other = kit.store();
+        Version old = writeCleanupAgain(other);
+        Version present = writeCleanupAgain(other);
+        Written refused = store.create(numbered(key, 1), old);
+        assertThat(refused.version())
+                .as("the version of a key that was created on an old record of the cleanup")
+                .isEmpty();
+        assertThat(store.read(key)).as("the record after a refused creation").isEmpty();
+        refused.current()
+                .ifPresent(told -> assertThat(List.of(told.record().key(), told.version()))
+                        .as("what a refusal tells if the key has no record")
+                        .containsExactly(LeaseAdmin.CLEANUP, present));
+
+        Optional<Version> created = store.create(numbered(key, 2), present).version();
+        assertThat(created)
+                .as("the version of a key that was created on the present record of the cleanup")
+                .contains(other.find(key).version());
+        for (Version cleanup : List.of(present, old)) {
+            Written again = store.create(numbered(key, 3), cleanup);
+            assertThat(again.version())
+                    .as("the version of a key that was created twice")
+                    .isEmpty();
+            again.current()
+                    .ifPresent(told -> assertThat(List.of(told.record().key(), told.version()))
+                            .as("what a refusal tells if the key has a record")
+                            .containsExactly(key, created.orElseThrow()));
+        }
+        assertThat(numberOf(other.find(key))).as("which write the record shows").isEqualTo(2);
+        assertThat(other.find(LeaseAdmin.CLEANUP).version())
+                .as("the version of the cleanup after keys were created")
+                .isEqualTo(present);
+        store.write(created.orElseThrow(), numbered(key, 4));
+    }
+
+    /** Changes nothing but its version. */
+    private static Version writeCleanupAgain(KitStore store) {
+        Optional<Stored> last = store.read(LeaseAdmin.CLEANUP);
+        return store.write(
+                last.map(Stored::version).orElse(Version.ABSENT),
+                last.map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(LeaseAdmin.CLEANUP)));
+    }
+
+    /** Of many records, exactly those are deleted that have the expected version. */
+    @LeaseRule(id = "S15", level = OPTIONAL, side = STORE, proves = Capability.FORGETS_KEYS)
+    @ShortRun
+    default void s15_manyDeletionsInOneCallAreAsSingleOnes(Kit kit, String key) {
+        kit.require(Capability.FORGETS_KEYS);
+        KitStore store = kit.store();
+        Map<String, Version> expected = new HashMap<>();
+        Set<String> changed = new HashSet<>();
+        for (int i = 0; i < RecordStore.MAX_DELETES; i++) {
+            String one = key + "/" + i;
+            Version version = store.write(Version.ABSENT, numbered(one, 1));
+            expected.put(one, version);
+            if (i % 30 == 7) {
+                store.write(version, numbered(one, 2));
+                changed.add(one);
+            } else if (i % 30 == 8) {
+                store.delete(one, version);
+            }
+        }
+        store.deleteAll(expected);
+        assertThat(store.keys(key + "/"))
+                .as("the records that stay after deleteAll, which must be those with another version")
+                .containsExactlyInAnyOrderElementsOf(changed);
     }
 }

@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
@@ -454,6 +455,33 @@ enum BrokenStore {
                                     .map(before -> before.version().number())
                                     .orElse(0L)
                             + 1;
+                }
+            };
+        }
+    },
+    CREATES_WITHOUT_THE_CLEANUP("S14", "created on an old record of the cleanup") {
+        @Override
+        MemoryStore open(Server server, LeaseClock clock) {
+            return new MemoryStore(server, clock) {
+                @Override
+                public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout)
+                        throws Exception {
+                    return compareAndSet(key, Version.ABSENT, record, timeout);
+                }
+            };
+        }
+    },
+    STOPS_AT_A_CHANGED_RECORD("S15", "the records that stay after deleteAll") {
+        @Override
+        MemoryStore open(Server server, LeaseClock clock) {
+            return new MemoryStore(server, clock) {
+                @Override
+                public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+                    for (Map.Entry<String, Version> record : new TreeMap<>(expected).entrySet()) {
+                        if (!delete(record.getKey(), record.getValue(), timeout)) {
+                            return;
+                        }
+                    }
                 }
             };
         }

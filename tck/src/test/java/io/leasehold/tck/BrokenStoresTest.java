@@ -101,7 +101,7 @@ class BrokenStoresTest {
     @Test
     void aCorrectStoreKeepsAllRules() {
         subject = MemoryStore::new;
-        assertThat(rules()).hasSize(16);
+        assertThat(rules()).hasSize(18);
         assertThat(Trial.of(StoreTck.class, rules().stream()).messages()).isEmpty();
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.tck;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
@@ -83,6 +84,19 @@ class MemoryStore implements RecordStore {
         return server.ask(timeout, () -> {
             Version now = find(key).map(Stored::version).orElse(Version.ABSENT);
             return now.equals(expected) ? Written.as(put(key, record)) : Written.REFUSED;
+        });
+    }
+
+    @Override
+    public boolean canCreate(String key) {
+        return true;
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws Exception {
+        return server.ask(timeout, () -> {
+            boolean isCurrent = find(LeaseAdmin.CLEANUP).map(Stored::version).equals(Optional.of(cleanup));
+            return isCurrent && find(key).isEmpty() ? Written.as(put(key, record)) : Written.REFUSED;
         });
     }
 
