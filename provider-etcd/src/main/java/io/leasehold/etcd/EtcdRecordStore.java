@@ -7,6 +7,7 @@ import com.google.common.primitives.Bytes;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.Response;
+import io.etcd.jetcd.Txn;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.op.Cmp;
@@ -27,6 +28,7 @@ import io.leasehold.etcd.EtcdConnection.Request;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -41,6 +43,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.DoubleAdder;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Compare-and-set on etcd. A record is the value of {@code NAMESPACE/rec/KEY}, on no etcd lease; its version is the modification
@@ -166,29 +169,51 @@ final class EtcdRecordStore implements RecordStore {
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
             throws InterruptedException {
-        try {
-            return write(key, expected, record, timeout);
-        } catch (ExecutionException | TimeoutException e) {
-            throw EtcdErrors.ofWrite("writing '" + key + "' to etcd", e);
-        }
-    }
-
-    private Written write(String key, Version expected, LeaseRecord record, Duration timeout)
-            throws InterruptedException, ExecutionException, TimeoutException {
         ByteSequence path = namespace.path(key);
-        TxnResponse response = sameLife(connection.write(
-                client -> client.getKVClient()
-                        .txn()
-                        .If(has(path, expected))
-                        .Then(puts(path, record))
-                        .Else(Op.get(path, GetOption.DEFAULT))
-                        .commit(),
-                timeout));
+        TxnResponse response = commit(
+                "writing '" + key + "' to etcd",
+                txn -> txn.If(has(path, expected)).Then(puts(path, record)).Else(Op.get(path, GetOption.DEFAULT)),
+                timeout);
         return response.isSucceeded()
                 ? Written.as(Version.of(response.getHeader().getRevision())) // that of all that the Txn puts
                 : new Written(
                         Optional.empty(),
                         stored(key, response.getGetResponses().get(0).getKvs()));
+    }
+
+    @Override
+    public boolean canCreate(String key) {
+        return true;
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout)
+            throws InterruptedException {
+        ByteSequence path = namespace.path(key);
+        ByteSequence guard = namespace.path(LeaseAdmin.CLEANUP);
+        TxnResponse response = commit(
+                "writing '" + key + "' to etcd",
+                txn -> txn.If(has(path, Version.ABSENT), has(guard, cleanup))
+                        .Then(puts(path, record))
+                        .Else(Op.get(path, GetOption.DEFAULT), Op.get(guard, GetOption.DEFAULT)),
+                timeout);
+        if (response.isSucceeded()) {
+            return Written.as(Version.of(response.getHeader().getRevision()));
+        }
+        List<GetResponse> instead = response.getGetResponses();
+        return new Written(
+                Optional.empty(),
+                stored(key, instead.get(0).getKvs())
+                        .or(() -> stored(LeaseAdmin.CLEANUP, instead.get(1).getKvs())));
+    }
+
+    private TxnResponse commit(String what, UnaryOperator<Txn> write, Duration timeout) throws InterruptedException {
+        try {
+            return sameLife(connection.write(
+                    client -> write.apply(client.getKVClient().txn()).commit(), timeout));
+        } catch (ExecutionException | TimeoutException e) {
+            throw EtcdErrors.ofWrite(what, e);
+        }
     }
 
     private static Cmp has(ByteSequence path, Version version) {
@@ -209,18 +234,48 @@ final class EtcdRecordStore implements RecordStore {
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws InterruptedException {
         ByteSequence path = namespace.path(key);
-        try {
-            return sameLife(connection.write(
-                            client -> client.getKVClient()
-                                    .txn()
-                                    .If(has(path, expected))
-                                    .Then(Op.delete(path, DeleteOption.DEFAULT))
-                                    .commit(),
-                            timeout))
-                    .isSucceeded();
-        } catch (ExecutionException | TimeoutException e) {
-            throw EtcdErrors.ofWrite("deleting '" + key + "' from etcd", e);
+        return commit(
+                        "deleting '" + key + "' from etcd",
+                        txn -> txn.If(has(path, expected)).Then(Op.delete(path, DeleteOption.DEFAULT)),
+                        timeout)
+                .isSucceeded();
+    }
+
+    /** One Txn deletes all keys or none. If it is refused, it tells their versions, and the next one leaves out those that differ. */
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, clock);
+        List<Map.Entry<ByteSequence, Version>> all = expected.entrySet().stream()
+                .map(record -> Map.entry(namespace.path(record.getKey()), record.getValue()))
+                .toList();
+        for (List<Map.Entry<ByteSequence, Version>> batch : Lists.partition(all, found.batchSize())) {
+            for (List<Map.Entry<ByteSequence, Version>> left = batch; !left.isEmpty(); ) {
+                left = deleteTogether(left, deadline.required("deleting records from etcd"));
+            }
         }
+    }
+
+    /** Returns the records that still have their versions. */
+    private List<Map.Entry<ByteSequence, Version>> deleteTogether(
+            List<Map.Entry<ByteSequence, Version>> records, Duration timeout) throws InterruptedException {
+        GetOption keysOnly = GetOption.builder().withKeysOnly(true).build();
+        TxnResponse response = commit(
+                "deleting " + records.size() + " records from etcd",
+                txn -> txn.If(records.stream()
+                                .map(one -> has(one.getKey(), one.getValue()))
+                                .toArray(Cmp[]::new))
+                        .Then(records.stream()
+                                .map(one -> Op.delete(one.getKey(), DeleteOption.DEFAULT))
+                                .toArray(Op[]::new))
+                        .Else(records.stream()
+                                .map(one -> Op.get(one.getKey(), keysOnly))
+                                .toArray(Op[]::new)),
+                timeout);
+        return response.getGetResponses().stream()
+                .flatMap(read -> read.getKvs().stream())
+                .map(entry -> Map.entry(entry.getKey(), Version.of(entry.getModRevision())))
+                .filter(records::contains)
+                .toList();
     }
 
     @Override

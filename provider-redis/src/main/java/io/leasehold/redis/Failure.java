@@ -41,6 +41,8 @@ final class Failure extends Exception {
     private static final Pattern MISSING_RIGHT =
             Pattern.compile("(?s)ERR .*(ACL failure in script|The user executing the script can't).*");
 
+    private static final Pattern SHARDS = Pattern.compile("(?is)(ERR )?(CROSSSLOT|.*(same slot|non local key)).*");
+
     /** The driver's words for a command that it did not send. */
     private static final Pattern NOT_SENT = Pattern.compile(
             "Currently not connected\\..*|Connection is closed|(Request queue|Command buffer|Internal stack) size exceeded.*");
@@ -136,6 +138,11 @@ final class Failure extends Exception {
     /** Whether the server is no master any more: the next one is found by connecting again. */
     boolean isFromReplica() {
         return word().equals("READONLY");
+    }
+
+    /** Whether a script was refused because its keys are not on one shard. */
+    boolean isAboutShards() {
+        return hasMessage(SHARDS);
     }
 
     boolean isUnknownScript() {

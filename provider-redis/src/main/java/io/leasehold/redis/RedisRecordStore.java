@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
@@ -24,22 +25,27 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.lettuce.core.KeyScanCursor;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanCursor;
+import io.lettuce.core.ScriptOutputType;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -61,12 +67,18 @@ final class RedisRecordStore implements RecordStore {
      *
      * <p>A grant also names the server and the number of replicas that the client counts on. A server that has taken over may have missed
      * grants, and one that has lost its replicas may have been replaced. Both refuse, and the client looks again.
+     *
+     * <p>A first grant may name the record of the cleanup as a second key, and the version that it must have.
      */
     static final String SCRIPT = """
             local key = KEYS[1]
-            local expected, version, server, replicas, record, publish, mailbox, keepsAge = unpack(ARGV)
+            local expected, version, server, replicas, record, publish, mailbox, keepsAge, cleanupVersion = unpack(ARGV)
             local found = redis.call('GET', key)
             local matches = found and string.sub(found, 1, #expected + 1) == expected .. ' ' or not found and expected == ''
+            local cleanup = matches and KEYS[2] and redis.call('GET', KEYS[2]) or false
+            if matches and KEYS[2] then
+              matches = cleanup and string.sub(cleanup, 1, #cleanupVersion + 1) == cleanupVersion .. ' '
+            end
             local time = redis.call('TIME')
             local now = string.format('%d%06d', time[1], time[2])
             local this, reachable = '', 0
@@ -96,7 +108,16 @@ final class RedisRecordStore implements RecordStore {
               if mailbox ~= '' then redis.pcall('PUBLISH', mailbox, key .. '\\n' .. value) end
               return reachable
             end
-            return {found, this, now, reachable}
+            return {found, this, now, cleanup, reachable}
+            """;
+
+    /** Deletes each key that has the version at its place among the arguments. */
+    private static final String DELETIONS = """
+            for i, key in ipairs(KEYS) do
+              local found = redis.pcall('GET', key)
+              if type(found) == 'string' and string.sub(found, 1, #ARGV[i] + 1) == ARGV[i] .. ' ' then redis.call('DEL', key) end
+            end
+            return 0
             """;
 
     private static final String NO_VERSION = "?";
@@ -121,6 +142,9 @@ final class RedisRecordStore implements RecordStore {
     private final AtomicLong writes = new AtomicLong();
     private final AtomicBoolean hasMailbox = new AtomicBoolean();
 
+    /** Whether one script can reach any two keys. A proxy in front of several shards looks like one server until that is tried. */
+    private volatile boolean hasOneShard;
+
     /** Takes from the settings what does not depend on how the servers are reached. */
     RedisRecordStore(Servers servers, ProviderSettings settings, LeaseClock clock) {
         String namespace = settings.get(RedisProviderFactory.NAMESPACE);
@@ -135,6 +159,7 @@ final class RedisRecordStore implements RecordStore {
         }
         this.servers = servers;
         this.clock = clock;
+        this.hasOneShard = !servers.isCluster();
         this.database = "@" + servers.database();
         this.subscriptions = servers.subscriptions();
         this.start = (namespace.isEmpty() ? "" : namespace + ":") + "lease:";
@@ -166,10 +191,53 @@ final class RedisRecordStore implements RecordStore {
         Version next = nextVersion(record);
         return ask(key, deadline, server -> {
             Answer answer = isGrant
-                    ? grant(expected, next, record, server, deadline)
+                    ? grant(expected, next, record, UnaryOperator.identity(), server, deadline)
                     : server.ask(writing(expected, next, record, server.id(), ""), deadline);
             return written(key, answer, next, server);
         });
+    }
+
+    @Override
+    public boolean canCreate(String key) {
+        return hasOneShard;
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout)
+            throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, clock);
+        Version next = nextVersion(record);
+        UnaryOperator<Call> guarded = call -> call.comparing(name(LeaseAdmin.CLEANUP), cleanup.text());
+        return ask(key, deadline, server -> {
+            Answer answer;
+            try {
+                answer = record.generation() > 0
+                        ? grant(Version.ABSENT, next, record, guarded, server, deadline)
+                        : server.ask(guarded.apply(writing(Version.ABSENT, next, record, server.id(), "")), deadline);
+            } catch (Failure e) {
+                if (!e.isAboutShards()) {
+                    throw e;
+                }
+                hasOneShard = false;
+                return Written.REFUSED;
+            }
+            return answer.isWritten() || answer.found() != null
+                    ? written(key, answer, next, server)
+                    : refusedForCleanup(answer, cleanup, server, deadline);
+        });
+    }
+
+    /** A proxy that sends a script to the shard of its first key makes the second key look absent. */
+    private Written refusedForCleanup(Answer answer, Version expected, Server server, Deadline deadline)
+            throws InterruptedException {
+        byte[] value = answer.cleanup();
+        if (value != null) {
+            return Written.refusedFor(stored(LeaseAdmin.CLEANUP, value, server));
+        }
+        if (read(LeaseAdmin.CLEANUP, deadline.left()).map(Stored::version).equals(Optional.of(expected))) {
+            hasOneShard = false;
+        }
+        return Written.REFUSED;
     }
 
     /** No two writes have the same version, even if a server has taken over that knows only one of them. */
@@ -198,7 +266,13 @@ final class RedisRecordStore implements RecordStore {
      * Writes a record with a new token. The server must know all tokens before it, and its replicas must have this one before it counts. Other
      * writes, such as heartbeats, depend on neither.
      */
-    private Answer grant(Version expected, Version next, LeaseRecord record, Server server, Deadline deadline)
+    private Answer grant(
+            Version expected,
+            Version next,
+            LeaseRecord record,
+            UnaryOperator<Call> guarded,
+            Server server,
+            Deadline deadline)
             throws InterruptedException, Failure {
         String id = server.id();
         boolean isLease = record.namesLease(); // else it is the heartbeat of a session, which comes again soon
@@ -207,7 +281,7 @@ final class RedisRecordStore implements RecordStore {
         // when it confirms
         int needed = isLease && record.claim().isZero() ? neededReplicas.orElse(reachable) : 0;
         Call call = writing(expected, next, record, record.incarnation(), Integer.toString(reachable));
-        Answer answer = server.grant(call, needed, deadline);
+        Answer answer = server.grant(guarded.apply(call), needed, deadline);
         if (isMissedByReplicas(answer, needed, reachable, server, id, record.key(), deadline)) {
             LeaseRecord free = released(record);
             server.ask(writing(next, nextVersion(free), free, server.id(), ""), deadline);
@@ -350,8 +424,66 @@ final class RedisRecordStore implements RecordStore {
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(timeout, clock);
-        Call call = new Call(name(key), expected.text(), "", "", "", "", "", "");
-        return ask(key, deadline, server -> server.ask(call, deadline).isWritten());
+        return ask(
+                key,
+                deadline,
+                server -> server.ask(deleting(key, expected), deadline).isWritten());
+    }
+
+    private Call deleting(String key, Version expected) {
+        return new Call(name(key), expected.text(), "", "", "", "", "", "");
+    }
+
+    /** One script for all keys. With shards it is one for each key, and a server gets all of its scripts at the same time. */
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, clock);
+        Map<Server, List<String>> places =
+                expected.keySet().stream().collect(Collectors.groupingBy(key -> servers.of(name(key))));
+        for (List<String> some : places.values()) {
+            boolean unused = ask(some.get(0), deadline, server -> {
+                if (!hasOneShard || !deleteTogether(some, expected, server, deadline)) {
+                    deleteEach(some, expected, server, deadline);
+                }
+                return true;
+            });
+        }
+    }
+
+    /** False if the keys turn out to be on several shards. */
+    private boolean deleteTogether(List<String> keys, Map<String, Version> expected, Server server, Deadline deadline)
+            throws InterruptedException, Failure {
+        String[] names = keys.stream().map(this::name).toArray(String[]::new);
+        byte[][] versions = keys.stream()
+                .map(key -> Objects.requireNonNull(expected.get(key)).text().getBytes(UTF_8))
+                .toArray(byte[][]::new);
+        try {
+            Long unused = Failure.await(
+                    deadline,
+                    server.connection(deadline)
+                            .async()
+                            .<Long>eval(DELETIONS, ScriptOutputType.INTEGER, names, versions));
+            return true;
+        } catch (Failure e) {
+            if (!e.isAboutShards()) {
+                throw e;
+            }
+            hasOneShard = false;
+            return false;
+        }
+    }
+
+    private void deleteEach(List<String> keys, Map<String, Version> expected, Server server, Deadline deadline)
+            throws InterruptedException, Failure {
+        server.ask(reading(keys.get(0)), deadline); // so it is the right one, and knows the script
+        List<CompletableFuture<Answer>> answers = new ArrayList<>();
+        for (String key : keys) {
+            answers.add(server.begin(deleting(key, Objects.requireNonNull(expected.get(key))), deadline)
+                    .toCompletableFuture());
+        }
+        for (CompletableFuture<Answer> answer : answers) {
+            Answer unused = Failure.await(deadline, answer);
+        }
     }
 
     /** Walks over all names with SCAN, which does not stop the servers. */

@@ -15,6 +15,7 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.codec.Base16;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,23 +59,30 @@ final class Server {
     /**
      * One run of the script.
      *
-     * @param name of the record in Redis
+     * @param names in Redis: of the record, and perhaps of one more that the script compares
      * @param arguments texts and bytes
      * @param byDigest whether to name the script by its digest. A server knows that if it has run the script before
      * @param isHeartbeat whether it may go into a connection that leads nowhere without harm
      */
-    record Call(String name, List<Object> arguments, boolean byDigest, boolean isHeartbeat) {
+    record Call(List<String> names, List<Object> arguments, boolean byDigest, boolean isHeartbeat) {
 
         Call(String name, Object... arguments) {
-            this(name, List.of(arguments), true, false);
+            this(List.of(name), List.of(arguments), true, false);
         }
 
         Call asHeartbeat(boolean isHeartbeat) {
-            return new Call(name, arguments, byDigest, isHeartbeat);
+            return new Call(names, arguments, byDigest, isHeartbeat);
+        }
+
+        /** The same write, if a second record has that version. */
+        Call comparing(String other, String version) {
+            List<Object> all = new ArrayList<>(arguments);
+            all.add(version);
+            return new Call(List.of(names.get(0), other), all, byDigest, isHeartbeat);
         }
 
         private RedisFuture<List<Object>> send(RedisAsyncCommands<String, byte[]> redis) {
-            String[] names = {name};
+            String[] names = this.names.toArray(String[]::new);
             byte[][] values = arguments.stream()
                     .map(argument -> argument instanceof byte[] bytes ? bytes : ((String) argument).getBytes(UTF_8))
                     .toArray(byte[][]::new);
@@ -89,21 +97,30 @@ final class Server {
      *
      * @param isWritten whether the record was written; then nothing else is told but the replicas
      * @param found the value of the key; null if there is none
+     * @param cleanup the value of the second key, if the script has read it; else null
      * @param server which server this is; empty if it does not tell
      * @param micros its clock
      * @param replicas that it can reach; zero after a write that is no grant
      * @param arrived how many replicas have the grant
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Answer(boolean isWritten, byte @Nullable [] found, String server, long micros, int replicas, int arrived) {
+    record Answer(
+            boolean isWritten,
+            byte @Nullable [] found,
+            byte @Nullable [] cleanup,
+            String server,
+            long micros,
+            int replicas,
+            int arrived) {
 
         private static Answer of(List<Object> parts, int arrived) {
             int replicas = ((Long) parts.get(parts.size() - 1)).intValue();
             return parts.size() == 1
-                    ? new Answer(true, null, "", 0, replicas, arrived)
+                    ? new Answer(true, null, null, "", 0, replicas, arrived)
                     : new Answer(
                             false,
                             (byte[]) parts.get(0),
+                            (byte[]) parts.get(3),
                             new String((byte[]) parts.get(1), US_ASCII),
                             Long.parseLong(new String((byte[]) parts.get(2), US_ASCII)),
                             replicas,
@@ -135,7 +152,7 @@ final class Server {
             answer = heard(by, Answer.of(Failure.await(deadline, script.toCompletableFuture()), needed));
         } catch (Failure e) {
             if (e.isUnknownScript() && call.byDigest()) {
-                return send(by, new Call(call.name(), call.arguments(), false, call.isHeartbeat()), needed, deadline);
+                return send(by, new Call(call.names(), call.arguments(), false, call.isHeartbeat()), needed, deadline);
             }
             if (!script.isDone()) {
                 by.isSuspect = true;
@@ -161,7 +178,7 @@ final class Server {
         try {
             int arrived =
                     Failure.await(deadline, replicated.toCompletableFuture()).intValue();
-            return new Answer(true, null, "", 0, answer.replicas(), arrived);
+            return new Answer(true, null, null, "", 0, answer.replicas(), arrived);
         } catch (Failure e) {
             if (!e.isRefusedToUser()) {
                 throw e;
