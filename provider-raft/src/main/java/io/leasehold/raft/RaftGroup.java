@@ -246,8 +246,12 @@ public final class RaftGroup implements AutoCloseable {
      * @return the answer of the leader
      */
     public Answer execute(String what, Command.Builder command, Duration timeout) throws InterruptedException {
-        boolean mayBeRepeated = command.hasRead() || command.hasList();
+        boolean mayBeRepeated = command.hasRead() || command.hasList() || command.hasDeleteAll();
         return ask(what, MemberGrpc.getExecuteMethod(), command.build(), mayBeRepeated, timeout);
+    }
+
+    LeaseClock clock() {
+        return clock;
     }
 
     /**

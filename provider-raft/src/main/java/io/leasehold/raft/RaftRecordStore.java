@@ -8,7 +8,9 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.Watch;
 import io.leasehold.raft.protocol.Answer;
 import io.leasehold.raft.protocol.Command;
+import io.leasehold.raft.protocol.Create;
 import io.leasehold.raft.protocol.Delete;
+import io.leasehold.raft.protocol.DeleteAll;
 import io.leasehold.raft.protocol.Event;
 import io.leasehold.raft.protocol.Put;
 import io.leasehold.raft.protocol.Read;
@@ -34,16 +36,19 @@ final class RaftRecordStore implements RecordStore {
 
     private static final int KEYS_PER_READ = 256;
     private static final int KEYS_PER_PAGE = 1_000;
+    private static final Duration UPGRADE_CHECK = Duration.ofMinutes(1);
 
     private final RaftGroup group;
     private final Runnable onClose;
     private final String mailbox = UUID.randomUUID().toString();
     private final Map<String, List<Changes>> waiters = new ConcurrentHashMap<>();
     private boolean hasMailbox;
+    private volatile long newerCommandsFrom;
 
     RaftRecordStore(RaftGroup group, Runnable onClose) {
         this.group = group;
         this.onClose = onClose;
+        this.newerCommandsFrom = group.clock().nanoTime();
     }
 
     @Override
@@ -94,15 +99,50 @@ final class RaftRecordStore implements RecordStore {
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
             throws InterruptedException {
-        Command.Builder put = Command.newBuilder()
-                .setPut(Put.newBuilder()
-                        .setKey(key)
-                        .setExpected(expected.number())
-                        .setRecord(UnsafeByteOperations.unsafeWrap(RecordCodec.encode(record)))
-                        .setTtlMs(untilExpiry(record).toMillis())
-                        .setKeepsAge(expected.keepsAge(record))
-                        .setMailbox(record.mailbox()));
-        Answer answer = group.execute("writing '" + key + "'", put, timeout);
+        Command.Builder put = Command.newBuilder().setPut(put(key, expected, record));
+        return written(group.execute("writing '" + key + "'", put, timeout), record);
+    }
+
+    /** For a while after a leader of 1a1d4582 has refused one of the newer commands, none is sent. */
+    @Override
+    public boolean canCreate(String key) {
+        return group.clock().nanoTime() - newerCommandsFrom >= 0;
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout)
+            throws InterruptedException {
+        Command.Builder create = Command.newBuilder()
+                .setCreate(Create.newBuilder()
+                        .setPut(put(key, Version.ABSENT, record))
+                        .setCleanupVersion(cleanup.number()));
+        return executeIfKnown("writing '" + key + "'", create, timeout)
+                .map(answer -> written(answer, record))
+                .orElse(Written.REFUSED);
+    }
+
+    /** Empty if the leader does not know the command. */
+    private Optional<Answer> executeIfKnown(String what, Command.Builder command, Duration timeout)
+            throws InterruptedException {
+        try {
+            return Optional.of(group.execute(what, command, timeout));
+        } catch (IllegalArgumentException e) {
+            newerCommandsFrom = group.clock().nanoTime() + UPGRADE_CHECK.toNanos();
+            return Optional.empty();
+        }
+    }
+
+    private static Put.Builder put(String key, Version expected, LeaseRecord record) {
+        return Put.newBuilder()
+                .setKey(key)
+                .setExpected(expected.number())
+                .setRecord(UnsafeByteOperations.unsafeWrap(RecordCodec.encode(record)))
+                .setTtlMs(untilExpiry(record).toMillis())
+                .setKeepsAge(expected.keepsAge(record))
+                .setMailbox(record.mailbox());
+    }
+
+    private static Written written(Answer answer, LeaseRecord record) {
         return answer.getVersion() == 0
                 ? new Written(Optional.empty(), stored(answer))
                 : Written.as(Version.of(answer.getVersion()).noting(record));
@@ -121,6 +161,20 @@ final class RaftRecordStore implements RecordStore {
         Command.Builder delete =
                 Command.newBuilder().setDelete(Delete.newBuilder().setKey(key).setExpected(expected.number()));
         return group.execute("deleting '" + key + "'", delete, timeout).getVersion() != 0;
+    }
+
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws InterruptedException {
+        DeleteAll.Builder all = DeleteAll.newBuilder();
+        expected.forEach(
+                (key, version) -> all.addDeletes(Delete.newBuilder().setKey(key).setExpected(version.number())));
+        String what = "deleting " + expected.size() + " records";
+        if (executeIfKnown(what, Command.newBuilder().setDeleteAll(all), timeout)
+                .isEmpty()) {
+            for (Map.Entry<String, Version> record : expected.entrySet()) {
+                boolean unused = delete(record.getKey(), record.getValue(), timeout);
+            }
+        }
     }
 
     @Override

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.Durations;
 import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.member.RatisStateMachine.Answers;
+import io.leasehold.raft.member.RatisStateMachine.Proposal;
 import io.leasehold.raft.protocol.Answer;
 import io.leasehold.raft.protocol.Command;
 import io.leasehold.raft.protocol.Entry;
@@ -35,7 +36,6 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -156,8 +156,13 @@ final class Consensus implements AutoCloseable {
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         RaftServer.Division division = server.getDivision(group);
+        FirstGrants firstGrants = new FirstGrants(table::version);
         return new Library(
-                server, division, state, new GroupCommit(this::propose), new Inbox(this, admission, server, division));
+                server,
+                division,
+                state,
+                new GroupCommit(entry -> propose(entry, firstGrants, division)),
+                new Inbox(this, admission, server, division));
     }
 
     private static List<RaftPeer> peers(List<RaftMember> members) {
@@ -371,20 +376,25 @@ final class Consensus implements AutoCloseable {
         return library.commit().submit(command);
     }
 
-    private CompletableFuture<List<Answer>> propose(Entry entry) {
-        if (!isReady()) {
+    private CompletableFuture<List<Answer>> propose(Entry asked, FirstGrants firstGrants, RaftServer.Division to) {
+        long term = to.getInfo().getCurrentTerm(); // first: the leader must have been ready in this very term
+        if (!to.getInfo().isLeaderReady() || !isReady()) {
             return CompletableFuture.failedFuture(new NotProposedException("member " + self + " does not lead"));
         }
+        Entry entry = firstGrants.decide(asked);
         RaftClientRequest request = RaftClientRequest.newBuilder()
                 .setClientId(client)
                 .setServerId(self)
                 .setGroupId(group)
                 .setCallId(calls.incrementAndGet())
-                .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry.toByteArray())))
+                .setMessage(new Proposal(
+                        UnsafeByteOperations.unsafeWrap(entry.toByteArray()),
+                        () -> to.getInfo().getCurrentTerm() == term))
                 .setType(RaftClientRequest.writeRequestType())
                 .build();
         // the server would pass the request to another thread, and wait for that
-        return succeeded(() -> ((RaftClientAsynchronousProtocol) division()).submitClientRequestAsync(request))
+        return succeeded(() -> ((RaftClientAsynchronousProtocol) to).submitClientRequestAsync(request))
+                .whenComplete((reply, failure) -> firstGrants.ended(entry))
                 .thenApply(reply -> ((Answers) reply.getMessage()).answers())
                 .exceptionallyCompose(failure ->
                         CompletableFuture.failedFuture(classified(JavaUtils.unwrapCompletionException(failure))));
@@ -395,7 +405,8 @@ final class Consensus implements AutoCloseable {
         boolean refused = reason instanceof LeaderNotReadyException
                 || reason instanceof LeaderSteppingDownException
                 || reason instanceof ResourceUnavailableException
-                || reason instanceof ServerNotReadyException;
+                || reason instanceof ServerNotReadyException
+                || reason instanceof RatisStateMachine.TermEndedException;
         return refused ? new NotProposedException(String.valueOf(reason.getMessage()), reason) : reason;
     }
 

@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.leasehold.LeaseSpec;
 import io.leasehold.raft.protocol.Answer;
 import io.leasehold.raft.protocol.Command;
+import io.leasehold.raft.protocol.DeleteAll;
 import io.leasehold.raft.protocol.Event;
 import io.leasehold.raft.protocol.Letter;
 import io.leasehold.raft.protocol.MemberGrpc;
@@ -18,6 +19,7 @@ import io.leasehold.raft.protocol.StatusRequest;
 import io.leasehold.raft.protocol.VouchAnswer;
 import io.leasehold.raft.protocol.VouchRequest;
 import io.leasehold.raft.protocol.WatchOrder;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.RecordCodec;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -58,9 +60,19 @@ final class MemberService extends MemberGrpc.MemberImplBase {
             client.onError(status(e).asRuntimeException());
             return;
         }
-        CompletableFuture<Answer> answer = consensus.submit(command);
+        CompletableFuture<Answer> answer =
+                command.hasDeleteAll() ? submitEach(command.getDeleteAll()) : consensus.submit(command);
         ((ServerCallStreamObserver<Answer>) client).setOnCancelHandler(() -> answer.cancel(false));
         respond(answer, client);
+    }
+
+    /** A client may repeat all of them after any failure, because each deletes one version only. */
+    private CompletableFuture<Answer> submitEach(DeleteAll all) {
+        return CompletableFuture.allOf(all.getDeletesList().stream()
+                        .map(delete -> consensus.submit(
+                                Command.newBuilder().setDelete(delete).build()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> Answer.getDefaultInstance());
     }
 
     /** Every caller may read. */
@@ -83,6 +95,15 @@ final class MemberService extends MemberGrpc.MemberImplBase {
             case DELETE -> {
                 Role.CLIENT.requireOf(Role.ofCaller());
                 requireKey(command.getDelete().getKey());
+            }
+            case CREATE -> {
+                Role.CLIENT.requireOf(Role.ofCaller());
+                requireLimits(command.getCreate().getPut());
+            }
+            case DELETE_ALL -> {
+                Role.CLIENT.requireOf(Role.ofCaller());
+                requireWithin("keys to delete", command.getDeleteAll().getDeletesCount(), RecordStore.MAX_DELETES);
+                command.getDeleteAll().getDeletesList().forEach(delete -> requireKey(delete.getKey()));
             }
             case EXPIRE, ENLIST -> Role.MEMBER.requireOf(Role.ofCaller());
             case KIND_NOT_SET ->

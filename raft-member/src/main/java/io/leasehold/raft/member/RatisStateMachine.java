@@ -12,13 +12,16 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -53,6 +56,27 @@ final class RatisStateMachine extends BaseStateMachine {
         @Override
         public ByteString getContent() {
             return ByteString.EMPTY;
+        }
+    }
+
+    /**
+     * An entry on its way into the leader's log.
+     *
+     * @param isSameTerm whether the Raft term is still the one in which {@link FirstGrants} has decided it
+     */
+    record Proposal(ByteString content, BooleanSupplier isSameTerm) implements Message {
+        @Override
+        public ByteString getContent() {
+            return content;
+        }
+    }
+
+    /** The entry is not in the log. */
+    static final class TermEndedException extends StateMachineException {
+        private static final long serialVersionUID = 1L;
+
+        private TermEndedException() {
+            super("the member was elected again while it prepared the entry", false);
         }
     }
 
@@ -103,6 +127,18 @@ final class RatisStateMachine extends BaseStateMachine {
         }
         reported = snapshot.getIndex();
         setLastAppliedTermIndex(snapshot.getTermIndex());
+    }
+
+    /** The library calls this while the Raft term cannot change. */
+    @Override
+    public TransactionContext preAppendTransaction(TransactionContext transaction) throws IOException {
+        RaftClientRequest request = transaction.getClientRequest();
+        if (request != null
+                && request.getMessage() instanceof Proposal proposal
+                && !proposal.isSameTerm().getAsBoolean()) {
+            throw new TermEndedException();
+        }
+        return transaction;
     }
 
     @Override

@@ -144,11 +144,17 @@ final class RecordTable {
             case LIST -> list(command.getList());
             case EXPIRE -> expire(command.getExpire());
             case ENLIST -> enlist(command.getEnlist());
-            case KIND_NOT_SET ->
+            case CREATE, DELETE_ALL, KIND_NOT_SET ->
                 throw new IllegalStateException(
                         "the log has a command that this version does not know. A newer member has"
                                 + " written it: update this one");
         };
+    }
+
+    /** Zero if the key has no record. */
+    long version(String key) {
+        @Nullable Value present = records.get(key);
+        return present == null ? 0 : present.version();
     }
 
     private Answer put(Put put) {
