@@ -113,6 +113,7 @@ final class Admission {
     private final class Call {
         private final LeasedMethod method;
         private final String key;
+        private boolean isFiring;
 
         private Call(LeasedMethod method, String key) {
             this.method = method;
@@ -130,10 +131,12 @@ final class Admission {
         private LeaseSpec spec() {
             LeaseSpec spec = method.spec(specs.get().of(key));
             spec = spec.atMostFor().or(() -> atMostFor).map(spec::atMostFor).orElse(spec);
+            spec = method.isShortLived() && !isFiring ? spec.shortLived() : spec;
             return method.hasPeriod() ? with(Map.of(JOB, job()), spec) : spec;
         }
 
         private Optional<Lease> acquireFor(Firing firing) throws InterruptedException {
+            isFiring = true;
             if (isStopping) {
                 return skip(Reason.STOPPING);
             }

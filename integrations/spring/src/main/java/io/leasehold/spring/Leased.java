@@ -88,6 +88,14 @@ public @interface Leased {
      */
     boolean interrupt() default true;
 
+    /**
+     * Whether the key is used for a moment and probably never again, as {@code "order/#{#order.id}"} is. Its record is then deleted soon after the call,
+     * see {@link io.leasehold.LeaseSpec#shortLived}. The firings of a cron job ignore this, because their record tells which one ran last.
+     *
+     * @return false if the record stays for the client's retention
+     */
+    boolean shortLived() default false;
+
     /** What a call does if somebody else has the key. A firing that another instance runs is always skipped. */
     enum IfTaken {
         /** Skips a cron job and a method that returns nothing, and throws for any other. */

@@ -48,6 +48,7 @@ final class LeasedMethod {
     private final Optional<Duration> ttl;
     private final Leased.IfTaken ifTaken;
     private final boolean interrupt;
+    private final boolean isShortLived;
     private final long crons;
     private final boolean hasPeriod;
 
@@ -74,6 +75,7 @@ final class LeasedMethod {
         }
         this.ifTaken = leased.ifTaken();
         this.interrupt = leased.interrupt();
+        this.isShortLived = leased.shortLived();
         Set<Scheduled> schedules =
                 AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
         this.crons =
@@ -164,6 +166,10 @@ final class LeasedMethod {
 
     boolean mayBeInterrupted() {
         return interrupt;
+    }
+
+    boolean isShortLived() {
+        return isShortLived;
     }
 
     boolean hasCron() {

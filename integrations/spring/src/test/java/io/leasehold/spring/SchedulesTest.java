@@ -96,6 +96,32 @@ class SchedulesTest {
         assertThat(SKIPPED).containsExactly(Reason.RUN_ELSEWHERE, Reason.RUN_ELSEWHERE);
     }
 
+    static class ShortLived {
+        @Leased(value = "order/#{#id}", shortLived = true)
+        void pay(int id) {
+            RUNS.add("pay");
+        }
+
+        @Scheduled(cron = EACH_SECOND)
+        @Leased(value = "sum", shortLived = true)
+        void sum() {
+            RUNS.add("sum");
+        }
+    }
+
+    @Test
+    void aShortLivedKeyLosesItsRecordButTheLastFiringOfAJobStays() throws InterruptedException {
+        start(ShortLived.class);
+        instances.get(0).bean(ShortLived.class).pay(7);
+        fire();
+        assertThat(RUNS).containsExactly("pay", "sum");
+        LeaseClient other = instances.get(1).bean(LeaseClient.class);
+        assertThat(other.inspect("order/7")).isPresent();
+        instances.get(0).bean(LeaseClient.class).close();
+        assertThat(other.inspect("order/7")).isEmpty();
+        assertThat(other.inspect("sum").orElseThrow().attributes()).doesNotContainKey(LeaseSpec.SHORT_LIVED);
+    }
+
     static class TwoSchedules {
         @Scheduled(cron = "0 0 2 * * *")
         @Scheduled(cron = "1 0 2 * * *")
