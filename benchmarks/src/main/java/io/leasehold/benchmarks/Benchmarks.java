@@ -1,9 +1,11 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.Durations;
 import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.Suites.Suite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "benchmark",
         description = {
-            "Compares what locks cost: Leasehold's, those of other libraries, and bare drivers, on the same servers.",
+            "Compares what locks cost: Leasehold's and those of other libraries, on the same servers.",
             "Without a subcommand: starts the servers, measures, and writes docs/PERFORMANCE.md, unless quick.",
             "The subcommands measure Leasehold on a server that runs already."
         },
@@ -37,6 +39,11 @@ import picocli.CommandLine.Spec;
 final class Benchmarks implements Callable<Integer> {
 
     private static final Path DOCS = Path.of("docs");
+
+    /** With the build before it, the plain run ends within 20 minutes. */
+    private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_110);
+
+    private static final Duration LONGEST_SUITE = Duration.ofHours(1);
     private static final Logger GRPC = Logger.getLogger("io.grpc"); // a logger that nobody refers to forgets its level
 
     @Option(names = "--provider", paramLabel = "NAME", description = "Run only this suite; repeatable.")
@@ -46,6 +53,12 @@ final class Benchmarks implements Callable<Integer> {
             names = "--quick",
             description = "Measure a few short rounds, to see that all works. The page stays as it is.")
     private boolean quick;
+
+    @Option(
+            names = "--long",
+            description =
+                    "Also measure bare drivers, requests, takeovers and held leases. Without --provider, run every suite.")
+    private boolean isLong;
 
     @Option(names = "--report", description = "Measure nothing. Write the page again from the stored figures.")
     private boolean reportOnly;
@@ -73,11 +86,12 @@ final class Benchmarks implements Callable<Integer> {
         }
         Path written = quick ? Path.of("benchmarks", "target", "quick-docs") : docs;
         Path results = resultsOf(written);
-        List<String> failed = reportOnly ? List.of() : runAll(chosenSuites(), results);
+        List<String> failed = reportOnly ? List.of() : runAll(chosenSuites(), written, results);
         Report report = Report.of(written, results);
         report.write();
+        System.out.println(Report.comparison(Report.runs(results)));
         System.out.println("written: " + report.page());
-        failed.forEach(suite -> System.out.println("failed, its earlier figures stay: " + suite));
+        failed.forEach(suite -> System.out.println("failed, wholly or in part: " + suite));
         return failed.isEmpty() ? 0 : 1;
     }
 
@@ -95,40 +109,63 @@ final class Benchmarks implements Callable<Integer> {
                         spec.commandLine(), "no suite '" + provider + "'; there are " + String.join(", ", names));
             }
         }
+        if (providers.isEmpty()) {
+            return isLong ? Suites.ALL : Suites.PLAIN;
+        }
         return Suites.ALL.stream()
-                .filter(suite -> providers.isEmpty() || providers.contains(suite.name()))
+                .filter(suite -> providers.contains(suite.name()))
                 .toList();
     }
 
-    /** Returns the names of the suites that failed. The others run all the same. */
-    private List<String> runAll(List<Suite> suites, Path results) {
-        int seconds = suites.stream().mapToInt(Suite::seconds).sum() / (quick ? 8 : 1);
+    /** Returns the names of the suites that failed. The others run all the same, and the page is written after each one. */
+    private List<String> runAll(List<Suite> suites, Path docs, Path results) throws IOException {
+        int later = suites.stream().mapToInt(Suite::seconds).sum();
         System.out.printf(
                 "%s: about %d minutes on an idle machine of two processors%n",
-                suites.stream().map(Suite::name).collect(Collectors.joining(", ")), (seconds + 59) / 60);
+                suites.stream().map(Suite::name).collect(Collectors.joining(", ")),
+                (later * (isLong ? 3 : 1) / (quick ? 4 : 1) + 59) / 60);
+        Map<String, String> setting = new TreeMap<>(Run.machine());
+        List<String> arguments = spec.commandLine().getParseResult().originalArgs();
+        setting.put("command", ("./benchmark " + String.join(" ", arguments)).strip());
+        if (providers.isEmpty()) {
+            for (Suite suite : Suites.ALL) { // the page shows one run
+                Files.deleteIfExists(results.resolve(suite.name() + ".json"));
+            }
+        }
+        boolean isPlain = providers.isEmpty() && !isLong;
+        long begin = System.nanoTime();
         List<String> failed = new ArrayList<>();
         for (Suite suite : suites) {
             long start = System.nanoTime();
+            later -= suite.seconds();
+            Duration limit = isPlain ? limitOf(suite, Duration.ofNanos(start - begin), later) : LONGEST_SUITE;
+            SuiteRun run = new SuiteRun(suite.name(), quick, isLong, limit);
+            run.describe(setting);
+            System.out.println(suite.name());
             try {
-                Run run = run(suite);
-                run.write(results);
-                System.out.println(Report.table(run));
-            } catch (Exception e) {
-                System.err.println(suite.name() + " failed");
-                e.printStackTrace();
+                suite.body().run(run);
+            } catch (Exception | AssertionError e) {
+                run.failed("the suite", e);
+            }
+            if (run.hasFailed()) {
                 failed.add(suite.name());
             }
+            Run result = run.result();
+            if (!result.figures().isEmpty()
+                    || providers.isEmpty()) { // a suite alone that cannot start keeps its earlier figures
+                result.write(results);
+                Report.of(docs, results).write();
+            }
+            System.out.println(Report.table(result));
             System.out.printf("%s took %d s%n", suite.name(), (System.nanoTime() - start) / 1_000_000_000);
         }
         return failed;
     }
 
-    private Run run(Suite suite) throws Exception {
-        Map<String, String> setting = new TreeMap<>(Run.machine());
-        List<String> arguments = spec.commandLine().getParseResult().originalArgs();
-        setting.put("command", ("./benchmark " + String.join(" ", arguments)).strip());
-        setting.put("effort", quick ? "quick" : "full");
-        return new Run(suite.name(), setting, suite.body().run(new Sampler(suite.name(), quick), setting));
+    /** A suite that is slow may use the time that others have saved, but leaves the later ones most of theirs. */
+    static Duration limitOf(Suite suite, Duration elapsed, int secondsOfLater) {
+        Duration left = LONGEST_PLAIN_RUN.minus(elapsed).minusSeconds(secondsOfLater * 3L / 4);
+        return Durations.min(left, Duration.ofSeconds(2L * suite.seconds()));
     }
 
     /** Leasehold's server that the subcommands measure. */
@@ -166,7 +203,7 @@ final class Benchmarks implements Callable<Integer> {
                 LockClient other = leasehold.open(ttl)) {
             print(
                     "release to waiter granted",
-                    LockBenchmarks.handOvers(List.of(one, other), server.keys + "-handed", rounds, hold));
+                    WaiterBenchmarks.handOvers(List.of(one, other), server.keys + "-handed", rounds, hold));
         }
     }
 
@@ -238,6 +275,34 @@ final class Benchmarks implements Callable<Integer> {
         return samples.stream().anyMatch(sample -> sample.unit().equals("leases") && sample.value() > 0) ? 1 : 0;
     }
 
+    @Command(
+            name = "short-lived",
+            description =
+                    "Takes distinct short-lived keys. Prints the records of the store over time, and the heap that the client keeps."
+                            + " In place of the URI, the name of a suite starts its server.",
+            mixinStandardHelpOptions = true)
+    void shortLived(
+            @Mixin RunningServer server,
+            @Option(names = "--count", defaultValue = "100000", description = "How many keys (${DEFAULT-VALUE}).")
+                    long count,
+            @Option(names = "--threads", defaultValue = "32", description = "How many callers (${DEFAULT-VALUE}).")
+                    int threads,
+            @Option(names = "--interval", defaultValue = "PT5S", description = "Between two counts (${DEFAULT-VALUE}).")
+                    Duration interval,
+            @Option(
+                            names = "--rest",
+                            defaultValue = "PT15S",
+                            description = "From the last release to the last count (${DEFAULT-VALUE}).")
+                    Duration rest)
+            throws Exception {
+        Callable<Server> start = Suites.SERVERS.get(server.uri);
+        try (Server started = start == null ? null : start.call()) {
+            new ShortLivedKeyBenchmarks(
+                            started == null ? server.uri : started.uri(), server.keys, count, threads, interval, rest)
+                    .print(spec.commandLine().getOut());
+        }
+    }
+
     private static long numberFrom(String command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder("sh", "-c", command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -252,9 +317,18 @@ final class Benchmarks implements Callable<Integer> {
     // What the JVMs run that the benchmarks start.
 
     @Command(name = "locks", hidden = true)
-    void locks(String suite, boolean isQuick, String uri, String directory) throws Exception {
-        LockBenchmarks benchmarks = new LockBenchmarks(new Sampler(suite, isQuick));
-        ChildJvm.finish(benchmarks.all(Contender.all(uri)), directory);
+    void locks(
+            @Option(names = "--long", arity = "1") boolean withBaselines,
+            @Option(names = "--limit", defaultValue = "PT1H") Duration limit,
+            @Parameters(index = "0") String suite,
+            @Parameters(index = "1") boolean isQuick,
+            @Parameters(index = "2") String uri,
+            @Parameters(index = "3") String directory)
+            throws Exception {
+        SuiteRun run = new SuiteRun(suite, isQuick, withBaselines, limit);
+        run.afterEachWorkload(result -> ChildJvm.save(result, directory));
+        LockBenchmarks.all(run, withBaselines ? Contender.all(uri) : Contender.libraries(uri));
+        Runtime.getRuntime().halt(0); // the threads of a rival may still run
     }
 
     @Command(name = "keep", hidden = true)

@@ -3,12 +3,14 @@ package io.leasehold.benchmarks;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,16 +29,26 @@ final class ChildJvm {
 
     /** Runs a subcommand and returns the figures that it writes. Its last argument is the directory for them. */
     static List<Figure> figuresOf(String... arguments) throws IOException {
+        return runOf(arguments).figures();
+    }
+
+    /** As {@link #figuresOf}, with the notes of the child. */
+    static Run runOf(String... arguments) throws IOException {
         Path directory = Server.newDirectory();
         String[] all = Arrays.copyOf(arguments, arguments.length + 1);
         all[arguments.length] = directory.toString();
-        try (BufferedReader output = start(all).inputReader()) {
+        Process child = start(all);
+        try (BufferedReader output = child.inputReader()) {
             output.lines().forEach(System.out::println);
             Path figures = directory.resolve("child.json");
             if (Files.notExists(figures)) {
                 throw new IllegalStateException("the process for " + String.join(" ", all) + " has failed");
             }
-            return Run.read(figures).figures();
+            Run run = Run.read(figures);
+            if (child.onExit().join().exitValue() != 0) {
+                run.setting().put("failed", "the process of the workloads, with exit code " + child.exitValue());
+            }
+            return run;
         } finally {
             Server.delete(directory);
         }
@@ -44,8 +56,17 @@ final class ChildJvm {
 
     /** In the child: writes the figures and ends this JVM. The threads of a rival may still run. */
     static void finish(List<Figure> figures, String directory) throws IOException {
-        new Run("child", Run.machine(), figures).write(Path.of(directory));
+        save(new Run("child", Map.of(), figures), directory);
         Runtime.getRuntime().halt(0);
+    }
+
+    /** In the child: writes what it has so far. */
+    static void save(Run run, String directory) {
+        try {
+            new Run("child", run.setting(), run.figures()).write(Path.of(directory));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** The command line of a JVM that has the class path and the options {@code -XX} of this one. */

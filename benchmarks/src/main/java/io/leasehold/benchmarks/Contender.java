@@ -3,11 +3,17 @@ package io.leasehold.benchmarks;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderSettings;
 import io.leasehold.benchmarks.Figure.Role;
 import io.leasehold.benchmarks.LockClient.Held;
+import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.spi.WriteLeaseProviderFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A library on one server: Leasehold, a bare driver, or a rival.
@@ -24,7 +30,41 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
 
     /** Leasehold, on any server. */
     static Contender leasehold(String uri) {
-        return new Contender("leasehold", Role.OURS, uri, true, ttl -> lockClient(LeaseClient.open(uri), ttl));
+        return new Contender("leasehold", Role.OURS, uri, true, ttl -> {
+            LockClient client = lockClient(LeaseClient.open(uri), ttl);
+            ShortLivedClients shortLived = new ShortLivedClients(uri, ttl);
+            return new LockClient(client.library(), client.attempt(), Optional.of(shortLived::open), () -> {
+                client.close();
+                shortLived.close();
+            });
+        });
+    }
+
+    /** Clients that share one provider. Each deletes the records of its keys when it closes, and the provider keeps its connections. */
+    private static final class ShortLivedClients {
+        private final String uri;
+        private final Duration ttl;
+        private @Nullable WriteLeaseProvider provider;
+
+        ShortLivedClients(String uri, Duration ttl) {
+            this.uri = uri;
+            this.ttl = ttl;
+        }
+
+        LockClient open() {
+            if (provider == null) {
+                provider = WriteLeaseProviderFactory.open(ProviderSettings.parse(uri), ProviderContext.system());
+            }
+            LeaseClient client = LeaseClient.builder().provider(provider).open();
+            return new LockClient(
+                    key -> client.acquire(LeaseSpec.of(key).ttl(ttl).shortLived())::release, client::close);
+        }
+
+        void close() {
+            if (provider != null) {
+                provider.close();
+            }
+        }
     }
 
     Contender as(String otherName, Role otherRole) {
@@ -37,6 +77,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
                     Lease lease = client.acquire(LeaseSpec.of(key).ttl(ttl));
                     return Held.of(lease::release, lease::isHeld);
                 },
+                key -> client.tryAcquire(LeaseSpec.of(key).ttl(ttl)).isPresent(),
                 client::close);
     }
 
@@ -64,8 +105,17 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
             case "dynamodb" -> List.of(ours, BareDrivers.dynamoDb(uri), Rivals.amazonLockClient(uri));
             case "jdbc" -> List.of(ours, BareDrivers.sql(uri), Rivals.shedLock(uri), Rivals.springIntegration(uri));
             case "raft" -> List.of(ours, BareDrivers.raft(uri));
+            case "s3", "file", "local" -> List.of(ours);
             default -> throw new IllegalArgumentException("no contenders are known for " + uri);
         };
+    }
+
+    /** Leasehold and the other libraries, each with its fastest kind of lock. */
+    static List<Contender> libraries(String uri) {
+        return all(uri).stream()
+                .filter(contender ->
+                        contender.role() != Role.LIMIT && !contender.name().endsWith("RFencedLock"))
+                .toList();
     }
 
     /** The contenders that keep a key alive for as long as the client wants, Leasehold first. */

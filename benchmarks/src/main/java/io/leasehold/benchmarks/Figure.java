@@ -9,7 +9,7 @@ import java.util.Set;
  * What one work cost one contender.
  *
  * @param provider the name of the suite, such as {@code redis}
- * @param work what was measured, such as {@code free key, 1 client}; all contenders have the same unit
+ * @param work what was measured, such as {@code the same key}; all contenders have the same unit
  * @param subject the name of the contender, with its version
  * @param samples one value for each round; values of different contenders with the same index are from the same round
  */
@@ -20,7 +20,7 @@ record Figure(String provider, String work, String subject, Role role, String un
     /** What a contender is compared as. */
     enum Role {
         OURS,
-        /** A bare driver that sends the fewest requests that could do the job. */
+        /** A baseline, such as a bare driver that sends the fewest requests that could do the job. */
         LIMIT,
         /** A library that a user could take instead of Leasehold. */
         RIVAL
@@ -30,6 +30,11 @@ record Figure(String provider, String work, String subject, Role role, String un
         List<Double> sorted = samples.stream().sorted().toList();
         int middle = sorted.size() / 2;
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+    }
+
+    /** The median, or its inverse where more is better. */
+    double cost() {
+        return MORE_IS_BETTER.contains(unit) ? 1 / median() : median();
     }
 
     double least() {

@@ -48,6 +48,8 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 /** Measures by JMH what needs no server: {@code local:}, {@code file:}, and the question whether a lease is held. */
 public final class JvmBenchmarks {
 
+    private static final String FREE_KEY = "free key, JMH";
+
     private JvmBenchmarks() {}
 
     /** A method that JMH measures, and where its figure belongs. */
@@ -67,8 +69,8 @@ public final class JvmBenchmarks {
                 sampler,
                 Local.class,
                 "ns",
-                new Method("acquireAndRelease", OURS, LockBenchmarks.FREE_KEY, "leasehold"),
-                new Method("lockAndSemaphore", RIVAL, LockBenchmarks.FREE_KEY, "ReentrantLock + Semaphore"),
+                new Method("acquireAndRelease", OURS, FREE_KEY, "leasehold"),
+                new Method("lockAndSemaphore", RIVAL, FREE_KEY, "ReentrantLock + Semaphore"),
                 new Method("inspect", OURS, "inspect local", "leasehold"),
                 new Method("mapGet", LIMIT, "inspect local", "ConcurrentHashMap.get"));
     }
@@ -78,9 +80,9 @@ public final class JvmBenchmarks {
                 sampler,
                 Disk.class,
                 "us",
-                new Method("acquireAndRelease", OURS, LockBenchmarks.FREE_KEY, "leasehold"),
-                new Method("twoForcedWrites", LIMIT, LockBenchmarks.FREE_KEY, "two forced writes of a file"),
-                new Method("fileLock", RIVAL, LockBenchmarks.FREE_KEY, "FileChannel.lock, which survives nothing"));
+                new Method("acquireAndRelease", OURS, FREE_KEY, "leasehold"),
+                new Method("twoForcedWrites", LIMIT, FREE_KEY, "two forced writes of a file"),
+                new Method("fileLock", RIVAL, FREE_KEY, "FileChannel.lock, which survives nothing"));
     }
 
     /** In each round, every method runs in a JVM of its own. */
@@ -94,7 +96,7 @@ public final class JvmBenchmarks {
                         method.work(), unit, result.getPrimaryResult().getScore());
                 // the fraction is what JMH and timers allocate
                 Sample allocated = new Sample(
-                        method.work().replaceFirst(", 1 client", "") + ": allocation",
+                        method.work() + ": allocation",
                         "B/op",
                         Math.rint(requireNonNull(result.getSecondaryResults().get("gc.alloc.rate.norm"))
                                 .getScore()));

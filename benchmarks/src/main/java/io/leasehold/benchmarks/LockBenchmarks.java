@@ -8,70 +8,46 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.benchmarks.Figure.Role;
 import io.leasehold.benchmarks.LockClient.Held;
 import io.leasehold.benchmarks.Sampler.Sample;
+import io.leasehold.benchmarks.Sampler.WarmUp;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
-import org.HdrHistogram.ConcurrentHistogram;
-import org.HdrHistogram.Histogram;
 
-/** Measures clients that acquire and release keys. A method that returns figures is one benchmark. */
+/** Measures clients that acquire and release keys without waiting. A method that returns figures is one workload. */
 record LockBenchmarks(Sampler sampler) {
 
-    static final String FREE_KEY = "free key, 1 client";
+    static final String MANY_KEYS = "64 callers, 64 keys";
 
-    /** No lease ends while it is measured. */
-    private static final Duration TTL = Duration.ofSeconds(30);
+    private static final Duration SPAN_OF_ONE = Duration.ofMillis(150);
+    private static final Duration SPAN_OF_MANY = Duration.ofMillis(400);
+    private static final WarmUp SHORT_WARM_UP = new WarmUp(2, 4);
 
-    /** Runs all benchmarks on a server, in a JVM of their own. */
-    List<Figure> allInChildJvm(String uri) throws Exception {
-        return ChildJvm.figuresOf("locks", sampler.suite(), "" + sampler.quick(), uri);
-    }
-
-    List<Figure> all(List<Contender> contenders) throws Exception {
-        List<Figure> figures = new ArrayList<>(manyKeys(contenders)); // first: 64 callers make the JVM compile soonest
-        figures.addAll(freeKey(FREE_KEY, contenders));
-        figures.addAll(costOfFreeKey(contenders));
-        figures.addAll(contendedKey(contenders));
-        figures.addAll(handOver(contenders));
-        return figures;
-    }
-
-    /** What a benchmark does with the clients of one contender. The key is used by no other contender. */
-    private interface Work {
-        List<Sample> measure(Contender contender, List<LockClient> clients, String key) throws Exception;
-    }
-
-    /** Opens so many clients for each contender, and measures the contenders in turn. */
-    private List<Figure> measure(List<Contender> contenders, int clientsEach, int warmUps, int rounds, Work work)
-            throws Exception {
-        List<LockClient> clients = new ArrayList<>();
-        String run = newKey();
-        try {
-            for (Contender contender : contenders) {
-                for (int i = 0; i < clientsEach; i++) {
-                    clients.add(contender.open(TTL));
-                }
-            }
-            return sampler.measureWarm(contenders, warmUps, rounds, contender -> {
-                int place = contenders.indexOf(contender);
-                List<LockClient> own = clients.subList(place * clientsEach, (place + 1) * clientsEach);
-                return work.measure(contender, own, run + "-" + place);
-            });
-        } finally {
-            for (LockClient client : clients) {
-                client.close();
-            }
+    /** Runs all workloads on a server, also those with waiters. Baselines take part only where they can write the same keys again and again. */
+    static void all(SuiteRun run, List<Contender> contenders) throws InterruptedException {
+        LockBenchmarks locks = new LockBenchmarks(run.sampler());
+        WaiterBenchmarks waiters = new WaiterBenchmarks(run.sampler());
+        List<Contender> libraries = contenders.stream()
+                .filter(contender -> contender.role() != Role.LIMIT)
+                .toList();
+        run.measure(MANY_KEYS, () -> locks.manyKeys(contenders)); // first: 64 callers make the JVM compile soonest
+        run.measure(Workload.NEW_KEY_32_THREADS.title, () -> locks.newKeys(libraries, 32));
+        run.measure(Workload.SAME_KEY.title, () -> locks.sameKey(contenders));
+        run.measure(Workload.NEW_KEY.title, () -> locks.newKeys(libraries, 1));
+        run.measure(Workload.OTHER_CLIENTS_KEY.title, () -> locks.otherClientsKey(libraries));
+        run.measure(Workload.REFUSED.title, () -> locks.refused(libraries));
+        run.measure("16 clients, one key", () -> waiters.contendedKey(libraries));
+        run.measure(Workload.WAITERS.title, () -> waiters.crowd(libraries));
+        run.measure("hand-over to one waiter", () -> waiters.handOver(libraries));
+        if (run.isLong() && RequestCounter.counts(contenders.get(0).uri())) {
+            run.measure("requests and allocation", () -> locks.costOfSameKey(contenders));
         }
     }
 
@@ -80,23 +56,81 @@ record LockBenchmarks(Sampler sampler) {
     }
 
     /** One client acquires and releases a key again and again. Nobody else wants the key. */
-    List<Figure> freeKey(String name, List<Contender> contenders) throws Exception {
-        Duration span = sampler.pick(Duration.ofMillis(150), Duration.ofMillis(250));
-        return measure(contenders, 1, 30, sampler.pick(2, 12), (contender, clients, key) -> {
-            long start = System.nanoTime();
-            int done = 0;
-            do {
-                clients.get(0).acquire(key).release();
-                done++;
-            } while (System.nanoTime() - start < span.toNanos());
-            return List.of(new Sample(name, "us", (System.nanoTime() - start) / 1e3 / done));
+    List<Figure> sameKey(List<Contender> contenders) throws Exception {
+        return new Rounds(1, SHORT_WARM_UP, 7)
+                .measure(
+                        sampler,
+                        contenders,
+                        (contender, clients, key) -> time(
+                                Workload.SAME_KEY,
+                                step -> clients.get(0).acquire(key).release()));
+    }
+
+    /** Two clients take one key in turn. Neither has to wait. */
+    private List<Figure> otherClientsKey(List<Contender> contenders) throws Exception {
+        return new Rounds(2, SHORT_WARM_UP, 7)
+                .measure(
+                        sampler,
+                        contenders,
+                        (contender, clients, key) -> time(
+                                Workload.OTHER_CLIENTS_KEY,
+                                step -> clients.get(step % 2).acquire(key).release()));
+    }
+
+    /** One client holds a key, and another one tries it again and again. */
+    private List<Figure> refused(List<Contender> contenders) throws Exception {
+        return new Rounds(2, SHORT_WARM_UP, 7).measure(sampler, contenders, (contender, clients, key) -> {
+            if (clients.get(0).attempt().isEmpty()) {
+                return List.of();
+            }
+            Held held = clients.get(1).acquire(key);
+            List<Sample> samples = time(Workload.REFUSED, step -> {
+                if (clients.get(0).attempt().orElseThrow().isGranted(key)) {
+                    throw new IllegalStateException(contender.name() + " granted a key that is held");
+                }
+            });
+            held.release();
+            return samples;
         });
     }
 
+    /** Repeats a step on this thread for a while. The step gets its number. */
+    private static List<Sample> time(Workload workload, Callers.Task step) throws Exception {
+        long start = System.nanoTime();
+        int done = 0;
+        do {
+            step.run(done++);
+        } while (System.nanoTime() - start < SPAN_OF_ONE.toNanos());
+        return List.of(new Sample(workload.title, "us", (System.nanoTime() - start) / 1e3 / done));
+    }
+
+    /** Each key is used once. The time of a round includes the deletions that a library has put off. */
+    List<Figure> newKeys(List<Contender> contenders, int threads) throws Exception {
+        AtomicLong next = new AtomicLong();
+        return new Rounds(1, SHORT_WARM_UP, threads == 1 ? 7 : 5)
+                .measure(sampler, contenders, (contender, clients, key) -> {
+                    long start;
+                    long done;
+                    try (LockClient round = clients.get(0).forNewKeys()) {
+                        start = System.nanoTime();
+                        done = repeat(
+                                threads,
+                                threads == 1 ? SPAN_OF_ONE : SPAN_OF_MANY,
+                                thread -> round.acquire(key + "-" + next.incrementAndGet())
+                                        .release());
+                    }
+                    double nanos = System.nanoTime() - start;
+                    return List.of(
+                            threads == 1
+                                    ? new Sample(Workload.NEW_KEY.title, "us", nanos / 1e3 / done)
+                                    : new Sample(Workload.NEW_KEY_32_THREADS.title, "ops/s", done * 1e9 / nanos));
+                });
+    }
+
     /** Counts the requests and the allocated bytes of an acquire and its release. They are the same on every machine. */
-    private List<Figure> costOfFreeKey(List<Contender> contenders) throws Exception {
+    private List<Figure> costOfSameKey(List<Contender> contenders) throws Exception {
         double operations = sampler.pick(100, 300);
-        return measure(contenders, 1, 1, 1, (contender, clients, key) -> {
+        return new Rounds(1, new WarmUp(1, 1), 1).measure(sampler, contenders, (contender, clients, key) -> {
             long requests = RequestCounter.requests(contender.uri());
             long bytes = allocatedBytes();
             for (int i = 0; i < operations; i++) {
@@ -105,8 +139,8 @@ record LockBenchmarks(Sampler sampler) {
             bytes = allocatedBytes() - bytes;
             requests = RequestCounter.requests(contender.uri()) - requests;
             return List.of(
-                    new Sample("free key: requests", "requests/op", requests / operations),
-                    new Sample("free key: allocation", "B/op", bytes / operations));
+                    new Sample("the same key: requests", "requests/op", requests / operations),
+                    new Sample("the same key: allocation", "B/op", bytes / operations));
         });
     }
 
@@ -119,176 +153,31 @@ record LockBenchmarks(Sampler sampler) {
 
     /** 64 threads share a client. Each acquires and releases a free key of its own. */
     List<Figure> manyKeys(List<Contender> contenders) throws Exception {
-        Duration span = sampler.pick(Duration.ofMillis(200), Duration.ofMillis(600));
-        return measure(contenders, 1, 12, sampler.pick(1, 5), (contender, clients, key) -> {
-            Histogram nanos = new ConcurrentHistogram(3);
-            double seconds = repeat(64, span, thread -> {
-                long start = System.nanoTime();
-                clients.get(0).acquire(key + "-" + thread).release();
-                nanos.recordValue(System.nanoTime() - start);
-            });
-            String name = "64 callers, 64 keys: ";
-            return List.of(
-                    new Sample(name + "throughput", "ops/s", nanos.getTotalCount() / seconds),
-                    new Sample(name + "p50", "us", nanos.getValueAtPercentile(50) / 1e3),
-                    new Sample(name + "p99", "us", nanos.getValueAtPercentile(99) / 1e3));
-        });
-    }
-
-    /** What a thread repeats. */
-    private interface Step {
-        void run(int thread) throws Exception;
-    }
-
-    /** Repeats a step on several threads for a while. Returns after how many seconds all of them had ended. */
-    private static double repeat(int threads, Duration span, Step step) throws Exception {
-        ExecutorService executor = Executors.newFixedThreadPool(threads);
-        try {
+        // Raft members are JVMs too, and share the processors with their compilers
+        WarmUp warmUp = sampler.isOfRaft() ? new WarmUp(12, 9) : new WarmUp(4, 5);
+        return new Rounds(1, warmUp, 5).measure(sampler, contenders, (contender, clients, key) -> {
             long start = System.nanoTime();
-            List<Callable<Integer>> tasks = new ArrayList<>();
-            for (int i = 0; i < threads; i++) {
-                int thread = i;
-                tasks.add(() -> {
-                    while (System.nanoTime() - start < span.toNanos()) {
-                        step.run(thread);
-                    }
-                    return thread;
-                });
-            }
-            for (Future<Integer> ended : executor.invokeAll(tasks)) {
-                ended.get();
-            }
-            return (System.nanoTime() - start) / 1e9;
-        } finally {
-            executor.shutdownNow();
-        }
-    }
-
-    /** 16 clients want the same key all the time. Each releases the key as soon as it has it. */
-    private List<Figure> contendedKey(List<Contender> all) throws Exception {
-        List<Contender> contenders = all.stream().filter(Contender::waits).toList();
-        Duration span = sampler.pick(Duration.ofMillis(500), Duration.ofSeconds(2));
-        int count = sampler.pick(4, 16);
-        return measure(contenders, count, 10, sampler.pick(1, 4), (contender, clients, key) -> {
-            HandOvers handOvers = new HandOvers(count);
-            long before = RequestCounter.requests(contender.uri());
-            double seconds = repeat(count, span, client -> {
-                Held held = clients.get(client).acquire(key);
-                handOvers.granted(client);
-                held.release();
-            });
-            long requests = RequestCounter.requests(contender.uri()) - before;
-            Histogram nanos = handOvers.nanos;
-            double total = Math.max(1, nanos.getTotalCount());
-            String name = count + " clients, one key: ";
-            return List.of(
-                    new Sample(name + "hand-overs", "hand-overs/s", total / seconds),
-                    new Sample(name + "requests", "requests/hand-over", requests / total),
-                    new Sample(name + "fairness", "Jain index", handOvers.fairness()),
-                    new Sample(name + "release to grant, p50", "us", nanos.getValueAtPercentile(50) / 1e3),
-                    new Sample(name + "release to grant, p99", "us", nanos.getValueAtPercentile(99) / 1e3));
+            long done = repeat(
+                    64,
+                    SPAN_OF_MANY,
+                    thread -> clients.get(0).acquire(key + "-" + thread).release());
+            return List.of(new Sample(MANY_KEYS, "ops/s", done * 1e9 / (System.nanoTime() - start)));
         });
     }
 
-    /** Counts the grants of each client, and times those that follow the grant of another client. */
-    private static final class HandOvers {
-        private final Histogram nanos = new Histogram(3);
-        private final long[] grants;
-        private int last = -1;
-        private long released;
-
-        HandOvers(int clients) {
-            grants = new long[clients];
+    /** Repeats a step on several threads for a while. Returns how often it has run, when all threads have ended. */
+    private static long repeat(int threads, Duration span, Callers.Task step) throws Exception {
+        LongAdder done = new LongAdder();
+        long start = System.nanoTime();
+        try (Callers callers = new Callers(threads, thread -> {
+            do {
+                step.run(thread);
+                done.increment();
+            } while (System.nanoTime() - start < span.toNanos());
+        })) {
+            callers.await(Duration.ofDays(1)); // the suite ends a workload that hangs
         }
-
-        /** The client releases the key at once. */
-        synchronized void granted(int client) {
-            grants[client]++;
-            if (last >= 0 && last != client) {
-                nanos.recordValue(Math.max(0, System.nanoTime() - released));
-            }
-            last = client;
-            released = System.nanoTime();
-        }
-
-        /** Jain's index: 1 if all clients got the same number of grants, 1/n if one of n got all. */
-        synchronized double fairness() {
-            double sum = LongStream.of(grants).sum();
-            double squares = LongStream.of(grants)
-                    .mapToDouble(each -> (double) each * each)
-                    .sum();
-            return sum * sum / (grants.length * squares);
-        }
-    }
-
-    /** From the call of release to the grant of the one client that waits. The limit does not wait: it writes once, a round trip. */
-    private List<Figure> handOver(List<Contender> all) throws Exception {
-        List<Contender> contenders = all.stream()
-                .filter(contender -> contender.waits() || contender.role() == Role.LIMIT)
-                .toList();
-        boolean asksOnceASecond = contenders.get(0).uri().startsWith("dynamodb:");
-        int count = sampler.pick(2, asksOnceASecond ? 3 : 12);
-        Duration hold = Duration.ofMillis(60);
-        return measure(contenders, 2, 1, sampler.pick(1, 5), (contender, clients, key) -> {
-            Histogram nanos = contender.waits()
-                    ? handOvers(clients, key, count, hold)
-                    : roundTrips(clients.get(0), key, count, hold);
-            return List.of(new Sample("hand-over, p50", "us", nanos.getValueAtPercentile(50) / 1e3));
-        });
-    }
-
-    private static Histogram roundTrips(LockClient client, String key, int count, Duration pause) throws Exception {
-        Histogram nanos = new Histogram(3);
-        for (int i = 0; i < count; i++) {
-            TimeUnit.NANOSECONDS.sleep(pause.toNanos());
-            long start = System.nanoTime();
-            Held written = client.acquire(key);
-            nanos.recordValue(System.nanoTime() - start);
-            written.release();
-        }
-        return nanos;
-    }
-
-    private record Grant(Held held, long nanoTime) {}
-
-    /**
-     * Two clients hand a key to each other. Each has a thread of its own, because some libraries release only on the thread that acquired.
-     *
-     * @param hold how long the next client has waited when the holder releases
-     * @return nanoseconds
-     */
-    static Histogram handOvers(List<LockClient> clients, String key, int count, Duration hold) throws Exception {
-        Histogram nanos = new Histogram(3);
-        List<ExecutorService> threads = IntStream.range(0, 2)
-                .mapToObj(i -> Executors.newSingleThreadExecutor())
-                .toList();
-        try {
-            Grant grant = new Grant(
-                    threads.get(0).submit(() -> clients.get(0).acquire(key)).get(), 0);
-            for (int i = 1; i <= count; i++) {
-                LockClient next = clients.get(i % 2);
-                Future<Grant> waiting =
-                        threads.get(i % 2).submit(() -> new Grant(next.acquire(key), System.nanoTime()));
-                TimeUnit.NANOSECONDS.sleep(hold.toNanos());
-                long released = release(threads.get((i + 1) % 2), grant.held());
-                grant = waiting.get();
-                nanos.recordValue(Math.max(0, grant.nanoTime() - released));
-            }
-            long unused = release(threads.get(count % 2), grant.held());
-            return nanos;
-        } finally {
-            threads.forEach(ExecutorService::shutdownNow);
-        }
-    }
-
-    /** Returns when release was called. */
-    private static long release(ExecutorService thread, Held held) throws Exception {
-        return thread.submit(() -> {
-                    long called = System.nanoTime();
-                    held.release();
-                    return called;
-                })
-                .get();
+        return done.sum();
     }
 
     /**
@@ -305,7 +194,7 @@ record LockBenchmarks(Sampler sampler) {
             fill(fullUri, records);
             return sampler.measureWarm(
                     List.of(many, few),
-                    1,
+                    new WarmUp(1, 1),
                     sampler.pick(1, 7),
                     contender -> eachRequest(store, contender.equals(few) ? fewClient : manyClient));
         }

@@ -2,15 +2,33 @@ package io.leasehold.benchmarks;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /**
  * A client of one library. Several threads may use it.
  *
  * @param library acquires a key
+ * @param attempt tries a key once; empty if the library cannot
+ * @param shortLived opens a client for keys that are used once; empty if the library treats them as all others
  * @param connection ends the client
  */
-record LockClient(Acquire library, Closeable connection) implements Closeable {
+record LockClient(
+        Acquire library, Optional<Attempt> attempt, Optional<Callable<LockClient>> shortLived, Closeable connection)
+        implements Closeable {
+
+    LockClient(Acquire library, Closeable connection) {
+        this(library, Optional.empty(), Optional.empty(), connection);
+    }
+
+    LockClient(Acquire library, Attempt attempt, Closeable connection) {
+        this(library, Optional.of(attempt), Optional.empty(), connection);
+    }
+
+    /** How a library tries a key without waiting. */
+    interface Attempt {
+        boolean isGranted(String key) throws Exception;
+    }
 
     /** How a library acquires a key. */
     interface Acquire {
@@ -48,6 +66,11 @@ record LockClient(Acquire library, Closeable connection) implements Closeable {
      */
     Held acquire(String key) throws Exception {
         return library.acquire(key);
+    }
+
+    /** A client for keys that are used once. Closing it finishes the deletions that the library has put off, and keeps the connections. */
+    LockClient forNewKeys() throws Exception {
+        return shortLived.isPresent() ? shortLived.get().call() : new LockClient(library, () -> {});
     }
 
     @Override

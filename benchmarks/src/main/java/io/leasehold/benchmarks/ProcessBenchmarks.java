@@ -46,7 +46,7 @@ record ProcessBenchmarks(Sampler sampler) {
 
     /** From the start of a JVM to its first grant. For a bare driver, to the answer of its first write. */
     List<Figure> coldStart(List<Contender> contenders) throws Exception {
-        return sampler.measure(contenders, sampler.pick(1, 5), contender -> {
+        return sampler.measure(contenders, sampler.pick(1, 3), contender -> {
             long start = System.nanoTime();
             Process holder = startHolder(contender, LockBenchmarks.newKey(), Duration.ofSeconds(5));
             double millis = (System.nanoTime() - start) / 1e6;
@@ -122,7 +122,7 @@ record ProcessBenchmarks(Sampler sampler) {
     }
 
     private List<Figure> raftRestarted(Server group, ExecutorService starters) throws Exception {
-        return sampler.measure(List.of(Contender.leasehold(group.uri())), sampler.pick(1, 5), ours -> {
+        return sampler.measure(List.of(Contender.leasehold(group.uri())), sampler.pick(1, 3), ours -> {
             group.processes().forEach(ServerProcess::kill);
             long start = System.nanoTime();
             List<CompletableFuture<Void>> members = group.processes().stream()

@@ -2,12 +2,14 @@ package io.leasehold.benchmarks;
 
 import static io.leasehold.benchmarks.Figure.Role.LIMIT;
 import static io.leasehold.benchmarks.Figure.Role.OURS;
+import static io.leasehold.benchmarks.Figure.Role.RIVAL;
 import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes the result tables of {@code PERFORMANCE.md} from the stored samples. The text above {@link #MARKER} stays as it is.
+ * Writes the tables of {@code PERFORMANCE.md} from the stored samples: the comparison between its two marks, and all figures below {@link #MARKER}.
+ * Other text stays as it is.
  *
  * @param page the file
  * @param text its new content
@@ -28,13 +31,34 @@ record Report(Path page, String text) {
 
     static final String MARKER = "<!-- ./benchmark writes everything below this line. -->";
 
+    static final String BEGIN = "<!-- ./benchmark writes this comparison. -->";
+    static final String END = "<!-- End of the comparison. -->";
+
+    private static final String NO_RUN = "No run is stored. `./benchmark` makes one.\n";
+    private static final List<String> COMPARED =
+            Stream.of(Workload.values()).map(workload -> workload.title).toList();
+
     /** Reads the page in the directory {@code docs}, if there is one, and the samples in the directory {@code results}. */
     static Report of(Path docs, Path results) throws IOException {
         Path page = docs.resolve("PERFORMANCE.md");
-        StringBuilder text =
-                new StringBuilder(introduction(page)).append(MARKER).append('\n');
-        for (Run run : runs(results)) {
-            text.append("\n### %s\n\n%s\n%s\n".formatted(run.provider(), table(comparable(run)), setting(run)));
+        List<Run> runs = runs(results);
+        StringBuilder text = new StringBuilder(introduction(page));
+        int begin = text.indexOf(BEGIN);
+        int end = text.indexOf(END);
+        if (begin >= 0 && end > begin) {
+            text.replace(begin + BEGIN.length(), end, "\n\n" + comparison(runs) + "\n");
+        }
+        text.append(MARKER).append('\n');
+        Map<String, String> common =
+                new TreeMap<>(runs.isEmpty() ? Map.of() : runs.get(0).setting());
+        runs.forEach(run -> common.entrySet().retainAll(run.setting().entrySet()));
+        text.append(paragraph(common));
+        for (Run run : runs) {
+            Map<String, String> own = new TreeMap<>(run.setting());
+            own.keySet().removeAll(common.keySet());
+            List<String> withoutRatio = isCompared(run) ? COMPARED : List.of();
+            text.append(
+                    "\n### %s\n\n%s%s".formatted(run.provider(), table(comparable(run), withoutRatio), paragraph(own)));
         }
         return new Report(page, text.toString());
     }
@@ -46,10 +70,11 @@ record Report(Path page, String text) {
     private static String introduction(Path page) throws IOException {
         String before = Files.exists(page) ? Files.readString(page) : "";
         int marker = before.indexOf(MARKER);
-        return marker < 0 ? "# Performance\n\n## Results\n\n" : before.substring(0, marker);
+        return marker < 0 ? "# Performance\n\n" + BEGIN + END + "\n\n## Results\n\n" : before.substring(0, marker);
     }
 
-    private static List<Run> runs(Path results) throws IOException {
+    /** In the order of the suites. */
+    static List<Run> runs(Path results) throws IOException {
         List<Run> runs = new ArrayList<>();
         try (Stream<Path> files = Files.list(Files.createDirectories(results))) {
             for (Path file : files.filter(path -> path.toString().endsWith(".json"))
@@ -58,7 +83,45 @@ record Report(Path page, String text) {
                 runs.add(Run.read(file));
             }
         }
+        List<String> order = Suites.ALL.stream().map(Suites.Suite::name).toList();
+        runs.sort(Comparator.comparing(run -> order.indexOf(run.provider())));
         return runs;
+    }
+
+    /** A row for each suite that has another library. A cell is Leasehold's cost beside the library that is fastest in that workload. */
+    static String comparison(List<Run> runs) {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(Stream.concat(Stream.of("suite", "beside"), COMPARED.stream()).toList());
+        for (Run run : runs.stream().filter(Report::isCompared).toList()) {
+            String libraries = COMPARED.stream()
+                    .flatMap(work -> fastestRival(run, work).stream())
+                    .map(rival -> rival.subject().replaceFirst(" \\d.*", ""))
+                    .distinct()
+                    .collect(joining(", "));
+            List<String> row = new ArrayList<>(List.of("[%1$s](#%1$s)".formatted(run.provider()), libraries));
+            for (String work : COMPARED) {
+                row.add(fastestRival(run, work)
+                        .flatMap(rival -> run.ours(work).flatMap(ours -> ours.relativeTo(rival)))
+                        .map(Report::ratio)
+                        .orElse("-"));
+            }
+            rows.add(row);
+        }
+        return runs.isEmpty() ? NO_RUN : markdown(rows);
+    }
+
+    /** A suite with only one of these workloads, such as {@code raft}, compares logs and not locks. */
+    private static boolean isCompared(Run run) {
+        return COMPARED.stream()
+                        .filter(work -> fastestRival(run, work).isPresent())
+                        .count()
+                > 1;
+    }
+
+    private static Optional<Figure> fastestRival(Run run, String work) {
+        return run.figures().stream()
+                .filter(figure -> figure.role() == RIVAL && figure.work().equals(work))
+                .min(Comparator.comparingDouble(Figure::cost));
     }
 
     /** Leaves out the empty Raft member of the suite {@code records}: filling the other member warms up only that one's JVM. */
@@ -70,18 +133,26 @@ record Report(Path page, String text) {
         return new Run(run.provider(), run.setting(), figures);
     }
 
-    private static String setting(Run run) {
-        return new TreeMap<>(run.setting())
-                .entrySet().stream()
+    private static String paragraph(Map<String, String> setting) {
+        return setting.isEmpty()
+                ? ""
+                : setting.entrySet().stream()
                         .map(entry -> entry.getKey() + ": " + entry.getValue())
-                        .collect(joining("; "));
+                        .collect(joining("; ", "\n", "\n"));
     }
 
     /** A row for each workload, and a column for each contender. */
     static String table(Run run) {
+        return table(run, List.of());
+    }
+
+    /** Leaves out the ratios to other libraries that the comparison shows. */
+    private static String table(Run run, List<String> compared) {
         List<String> subjects =
                 run.figures().stream().map(Figure::subject).distinct().toList();
         Map<String, List<Figure>> works = run.figures().stream()
+                .sorted(Comparator.comparing(
+                        figure -> COMPARED.contains(figure.work()) ? COMPARED.indexOf(figure.work()) : COMPARED.size()))
                 .collect(Collectors.groupingBy(Figure::work, LinkedHashMap::new, Collectors.toList()));
         List<List<String>> rows = new ArrayList<>();
         rows.add(Stream.concat(Stream.of("workload", "unit"), subjects.stream()).toList());
@@ -91,7 +162,9 @@ record Report(Path page, String text) {
                 row.add(figures.stream()
                         .filter(figure -> figure.subject().equals(subject))
                         .findFirst()
-                        .map(figure -> cell(figure, run.ours(work)))
+                        .map(figure -> figure.role() == RIVAL && compared.contains(work)
+                                ? number(figure.median())
+                                : cell(figure, run.ours(work)))
                         .orElse(""));
             }
             rows.add(row);

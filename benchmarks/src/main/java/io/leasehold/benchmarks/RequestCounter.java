@@ -31,11 +31,20 @@ public final class RequestCounter {
             case "redis" -> redis(uri);
             case "etcd" -> etcd(uri);
             case "zookeeper" -> zooKeeper(uri);
-            case "dynamodb" -> Aws.SENT.get();
+            case "dynamodb", "s3" -> Aws.SENT.get();
             case "raft" -> raft(uri);
             case "jdbc" -> sql(uri);
             default -> throw new IllegalArgumentException("requests to " + uri + " cannot be counted");
         };
+    }
+
+    static boolean counts(String uri) {
+        return !uri.startsWith("file:") && !uri.startsWith("local:");
+    }
+
+    /** How many keys a Redis server has, of any program. */
+    static long redisKeys(String uri) throws IOException {
+        return sum(":keys=(\\d+)", askRedis(uri, "keyspace"));
     }
 
     /** Only the commands that clients send. Redis counts what scripts call together with them. */

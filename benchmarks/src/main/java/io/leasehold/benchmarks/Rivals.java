@@ -4,6 +4,7 @@ import com.amazonaws.services.dynamodbv2.AcquireLockOptions;
 import com.amazonaws.services.dynamodbv2.AmazonDynamoDBLockClient;
 import com.amazonaws.services.dynamodbv2.AmazonDynamoDBLockClientOptions;
 import com.amazonaws.services.dynamodbv2.LockItem;
+import com.amazonaws.services.dynamodbv2.model.LockCurrentlyUnavailableException;
 import com.zaxxer.hikari.HikariDataSource;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -59,6 +60,7 @@ final class Rivals {
                         long thread = Thread.currentThread().getId();
                         return Held.of(lock::unlock, () -> lock.isHeldByThread(thread));
                     },
+                    key -> kind.apply(client, key).tryLock(),
                     client::shutdown);
         };
     }
@@ -112,6 +114,7 @@ final class Rivals {
                                 () -> mutex.isAcquiredInThisProcess()
                                         && client.getZookeeperClient().isConnected());
                     },
+                    key -> new InterProcessMutex(client, "/" + key).acquire(0, TimeUnit.MILLISECONDS),
                     client);
         });
     }
@@ -137,6 +140,16 @@ final class Rivals {
                                 .build());
                         return Held.of(() -> locks.releaseLock(lock), () -> !lock.isExpired());
                     },
+                    key -> {
+                        try {
+                            return locks.tryAcquireLock(AcquireLockOptions.builder(key)
+                                            .withShouldSkipBlockingWait(true)
+                                            .build())
+                                    .isPresent();
+                        } catch (LockCurrentlyUnavailableException e) {
+                            return false;
+                        }
+                    },
                     () -> {
                         locks.close();
                         client.close();
@@ -159,6 +172,8 @@ final class Rivals {
             return new LockClient(
                     key -> locks.lock(new LockConfiguration(Instant.now(), key, ttl, Duration.ZERO))
                             .orElseThrow()::unlock,
+                    key -> locks.lock(new LockConfiguration(Instant.now(), key, ttl, Duration.ZERO))
+                            .isPresent(),
                     pool);
         });
         return new Contender(waiting.name(), waiting.role(), uri, false, waiting.opener());
@@ -183,6 +198,7 @@ final class Rivals {
                         lock.lock();
                         return lock::unlock;
                     },
+                    key -> locks.obtain(key).tryLock(),
                     pool);
         });
     }

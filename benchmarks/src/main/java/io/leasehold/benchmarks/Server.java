@@ -43,22 +43,30 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
                 : new Server(uri, Map.of("servers", "the one that " + variable + " names"), List.of(), newDirectory());
     }
 
+    /** Writes nothing to the disk, as most installations. The clients' own work shows most clearly then. */
     static Server redis() throws IOException {
+        return redis("appendonly no");
+    }
+
+    static Server redisWithFsync() throws IOException {
+        return redis("appendonly yes\nappendfsync always");
+    }
+
+    private static Server redis(String durability) throws IOException {
         Path directory = newDirectory();
         int port = ServerProcess.freePort();
         Files.writeString(directory.resolve("redis.conf"), """
                 port %d
                 bind 127.0.0.1
-                appendonly yes
-                appendfsync always
+                %s
                 save ""
-                """.formatted(port));
+                """.formatted(port, durability));
         ServerProcess server =
                 start("redis", directory, Readiness.prints("Ready to accept connections"), "redis-server redis.conf");
         return started(
                 "redis://127.0.0.1:" + port,
                 firstLineOf("redis-server", "--version").replaceFirst(" sha=.*", ""),
-                "appendonly yes, appendfsync always",
+                durability.replace("\n", ", "),
                 List.of(server),
                 directory);
     }
@@ -152,6 +160,37 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
                 "none, the data are in memory",
                 List.of(server),
                 directory);
+    }
+
+    /** Starts MinIO. It shows nothing about Amazon's service. */
+    static Server s3() throws IOException {
+        String version = firstLineOf("minio", "--version").replaceFirst(" \\(.*", "");
+        System.setProperty("aws.accessKeyId", "local");
+        System.setProperty("aws.secretAccessKey", "localsecret");
+        Path directory = newDirectory();
+        Files.createDirectories(directory.resolve("data/bench")); // each directory is a bucket
+        int port = ServerProcess.freePort();
+        ServerProcess server = start("minio", directory, Readiness.prints("API: "), """
+                env MINIO_ROOT_USER=local MINIO_ROOT_PASSWORD=localsecret MINIO_UPDATE=off MINIO_BROWSER=off
+                minio server --address=127.0.0.1:%d data
+                """.formatted(port));
+        return started(
+                "s3://bench?region=eu-west-1&endpoint=http://127.0.0.1:" + port,
+                version,
+                "MinIO's default",
+                List.of(server),
+                directory);
+    }
+
+    /** A directory for {@code file:}. It needs no process. */
+    static Server files() throws IOException {
+        Path directory = newDirectory();
+        return new Server("file://" + directory.resolve("leases"), Map.of(), List.of(), directory);
+    }
+
+    /** Stands for {@code local:}, which lives in the JVM of its clients. */
+    static Server local() throws IOException {
+        return new Server("local:bench", Map.of(), List.of(), newDirectory());
     }
 
     static Server postgresql() throws IOException, SQLException {

@@ -1,9 +1,12 @@
 package io.leasehold.benchmarks;
 
-import java.util.ArrayList;
+import static java.util.Map.entry;
+import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /** The suites that {@code ./benchmark} runs, in this order. */
 final class Suites {
@@ -12,27 +15,44 @@ final class Suites {
     /** For DynamoDB Local, and for a database that forces each heartbeat to the disk. More keys are too many for them. */
     private static final int FEWER_KEYS = 2_000;
 
-    static final List<Suite> ALL = List.of(
-            server("redis", 330, "LEASEHOLD_REDIS_URI", Server::redis, MANY_KEYS),
-            server("etcd", 330, "LEASEHOLD_ETCD_URI", () -> Server.etcd(1), MANY_KEYS),
-            new Suite("etcd-3", 120, (sampler, setting) -> {
-                try (Server etcd = Server.given("LEASEHOLD_ETCD_CLUSTER_URI", () -> Server.etcd(3))) {
-                    setting.putAll(etcd.setting());
-                    return new LockBenchmarks(sampler).allInChildJvm(etcd.uri());
-                }
-            }),
-            server("zookeeper", 330, "LEASEHOLD_ZOOKEEPER_URI", Server::zooKeeper, MANY_KEYS),
-            server("dynamodb", 330, "LEASEHOLD_DYNAMODB_URI", Server::dynamoDb, FEWER_KEYS),
-            server("postgresql", 330, "LEASEHOLD_POSTGRESQL_URI", Server::postgresql, FEWER_KEYS),
-            server("mariadb", 330, "LEASEHOLD_MARIADB_URI", Server::mariaDb, FEWER_KEYS),
-            new Suite("jvm", 40, (sampler, setting) -> JvmBenchmarks.isHeld(sampler)),
-            new Suite("local", 80, (sampler, setting) -> JvmBenchmarks.local(sampler)),
-            new Suite("file", 60, (sampler, setting) -> JvmBenchmarks.file(sampler)),
-            new Suite("raft", 60, (sampler, setting) -> raftLeader(sampler, setting, 1)),
-            new Suite("raft-3", 90, (sampler, setting) -> raftLeader(sampler, setting, 3)),
-            new Suite("raft-etcd", 240, Suites::raftBesideEtcd),
+    /** The servers that a suite of the same name starts. */
+    static final Map<String, Callable<Server>> SERVERS = Map.ofEntries(
+            entry("redis", () -> Server.given("LEASEHOLD_REDIS_URI", Server::redis)),
+            entry("redis-fsync", Server::redisWithFsync),
+            entry("postgresql", () -> Server.given("LEASEHOLD_POSTGRESQL_URI", Server::postgresql)),
+            entry("mariadb", () -> Server.given("LEASEHOLD_MARIADB_URI", Server::mariaDb)),
+            entry("etcd", () -> Server.given("LEASEHOLD_ETCD_URI", () -> Server.etcd(1))),
+            entry("etcd-3", () -> Server.given("LEASEHOLD_ETCD_CLUSTER_URI", () -> Server.etcd(3))),
+            entry("zookeeper", () -> Server.given("LEASEHOLD_ZOOKEEPER_URI", Server::zooKeeper)),
+            entry("dynamodb", () -> Server.given("LEASEHOLD_DYNAMODB_URI", Server::dynamoDb)),
+            entry("s3", Server::s3),
+            entry("file", Server::files),
+            entry("local", Server::local));
+
+    /** What {@code ./benchmark} runs without options. */
+    static final List<Suite> PLAIN = List.of(
+            server("redis", 90, MANY_KEYS),
+            server("postgresql", 115, FEWER_KEYS),
+            server("mariadb", 120, FEWER_KEYS),
+            server("etcd", 90, MANY_KEYS),
+            server("zookeeper", 90, MANY_KEYS),
+            server("dynamodb", 110, FEWER_KEYS),
+            new Suite("raft-etcd", 220, Suites::raftBesideEtcd),
+            new Suite("s3", 50, run -> locks(run, "s3")),
+            withoutServer("file", 40, JvmBenchmarks::file),
+            withoutServer("local", 35, JvmBenchmarks::local));
+
+    private static final List<Suite> ON_REQUEST = List.of(
+            server("redis-fsync", 90, MANY_KEYS),
+            new Suite("etcd-3", 90, run -> locks(run, "etcd-3")),
+            new Suite("jvm", 40, run -> run.measure("isHeld()", () -> JvmBenchmarks.isHeld(run.sampler()))),
+            new Suite("raft", 120, run -> raftLeader(run, 1)),
+            new Suite("raft-3", 150, run -> raftLeader(run, 3)),
             new Suite("raft-client", 420, Suites::raftClient),
             new Suite("records", 300, Suites::records));
+
+    static final List<Suite> ALL =
+            Stream.concat(PLAIN.stream(), ON_REQUEST.stream()).toList();
 
     private Suites() {}
 
@@ -40,91 +60,118 @@ final class Suites {
      * All benchmarks of one store.
      *
      * @param name as in {@code --provider NAME} and {@code benchmarks/results/NAME.json}
-     * @param seconds how long it takes on an idle machine with two processors
+     * @param seconds how long it takes on an idle machine with two processors, without {@code --long}
      */
     record Suite(String name, int seconds, Body body) {}
 
-    /** Starts the servers, measures, and ends the servers. Adds to the setting what the figures depend on. */
+    /** Starts the servers, measures, and ends the servers. */
     interface Body {
-        List<Figure> run(Sampler sampler, Map<String, String> setting) throws Exception;
+        void run(SuiteRun run) throws Exception;
     }
 
-    private static Suite server(String name, int seconds, String variable, Callable<Server> start, int keys) {
-        return new Suite(name, seconds, (sampler, setting) -> {
-            try (Server server = Server.given(variable, start)) {
-                setting.putAll(server.setting());
-                ProcessBenchmarks processes = new ProcessBenchmarks(sampler);
-                List<Contender> keepingAlive = Contender.keepingAlive(server.uri());
-                List<Figure> figures = new ArrayList<>(new LockBenchmarks(sampler).allInChildJvm(server.uri()));
-                figures.addAll(processes.coldStart(Contender.all(server.uri())));
-                figures.addAll(processes.takeover(keepingAlive));
-                figures.addAll(HeldKeyBenchmarks.measure(sampler, keepingAlive, keys, server));
-                return figures;
+    /** Measures with JMH. */
+    private interface InJvm {
+        List<Figure> measure(Sampler sampler) throws Exception;
+    }
+
+    private static Server start(SuiteRun run, String name) throws Exception {
+        Server server = requireNonNull(SERVERS.get(name)).call();
+        run.describe(server.setting());
+        return server;
+    }
+
+    private static Suite server(String name, int seconds, int keys) {
+        return new Suite(name, seconds, run -> {
+            try (Server server = start(run, name)) {
+                run.measureLocksInChildJvm(server.uri());
+                ProcessBenchmarks processes = new ProcessBenchmarks(run.sampler());
+                run.measure("cold start", () -> processes.coldStart(Contender.libraries(server.uri())));
+                if (run.isLong()) {
+                    List<Contender> keepingAlive = Contender.keepingAlive(server.uri());
+                    run.measure("takeover", () -> processes.takeover(keepingAlive));
+                    run.measure(
+                            "held leases", () -> HeldKeyBenchmarks.measure(run.sampler(), keepingAlive, keys, server));
+                }
+            }
+        });
+    }
+
+    private static void locks(SuiteRun run, String name) throws Exception {
+        try (Server server = start(run, name)) {
+            run.measureLocksInChildJvm(server.uri());
+        }
+    }
+
+    private static Suite withoutServer(String name, int seconds, InJvm jmh) {
+        return new Suite(name, seconds, run -> {
+            locks(run, name);
+            if (run.isLong()) {
+                run.measure("JMH", () -> jmh.measure(run.sampler()));
             }
         });
     }
 
     /** The client uses the leader in its own process. */
-    private static List<Figure> raftLeader(Sampler sampler, Map<String, String> setting, int members) throws Exception {
-        setting.put("servers", members + " in each group; the leader is in the process of the client");
-        setting.put("durability", "each entry is forced to the disks of a majority, for all contenders");
-        LockBenchmarks locks = new LockBenchmarks(sampler);
+    private static void raftLeader(SuiteRun run, int members) throws Exception {
+        run.describe(Map.of(
+                "servers",
+                members + " in each group; the leader is in the process of the client",
+                "durability",
+                "each entry is forced to the disks of a majority, for all contenders"));
+        LockBenchmarks locks = new LockBenchmarks(run.sampler());
         List<Contender> contenders = RaftMembers.contenders(members);
-        List<Figure> figures = new ArrayList<>(locks.manyKeys(contenders));
-        figures.addAll(locks.freeKey(LockBenchmarks.FREE_KEY, contenders));
-        return figures;
+        run.measure(LockBenchmarks.MANY_KEYS, () -> locks.manyKeys(contenders));
+        run.measure(Workload.SAME_KEY.title, () -> locks.sameKey(contenders));
     }
 
     /** The client asks three members over the network. The rival is jetcd with three members of etcd. */
-    private static List<Figure> raftClient(Sampler sampler, Map<String, String> setting) throws Exception {
-        LockBenchmarks locks = new LockBenchmarks(sampler);
-        ProcessBenchmarks processes = new ProcessBenchmarks(sampler);
+    private static void raftClient(SuiteRun run) throws Exception {
+        ProcessBenchmarks processes = new ProcessBenchmarks(run.sampler());
         try (Server raft = Server.raft(3);
                 Server etcd = Server.etcd(3)) {
-            setting.putAll(raft.setting());
-            setting.put("servers of the rival", etcd.setting().getOrDefault("servers", ""));
+            describe(run, raft, etcd);
             Contender ours = Contender.leasehold(raft.uri());
-            Contender jetcd = Rivals.jetcd(etcd.uri());
             List<Contender> keepingAlive = List.of(ours, Rivals.jetcdKeptAlive(etcd.uri()));
-            List<Figure> figures = new ArrayList<>(locks.allInChildJvm(raft.uri()));
-
-            figures.addAll(processes.coldStart(List.of(ours, jetcd)));
-            figures.addAll(processes.takeover(keepingAlive));
-            figures.addAll(HeldKeyBenchmarks.measure(sampler, keepingAlive, MANY_KEYS, raft, etcd));
-            figures.addAll(processes.raftLeaderKilled(raft));
-            return figures;
+            run.measureLocksInChildJvm(raft.uri());
+            run.measure("cold start", () -> processes.coldStart(List.of(ours, Rivals.jetcd(etcd.uri()))));
+            run.measure("takeover", () -> processes.takeover(keepingAlive));
+            run.measure(
+                    "held leases", () -> HeldKeyBenchmarks.measure(run.sampler(), keepingAlive, MANY_KEYS, raft, etcd));
+            run.measure("kill -9 of the leader", () -> processes.raftLeaderKilled(raft));
         }
     }
 
-    /** The same client on three of our members and on three of etcd. */
-    private static List<Figure> raftBesideEtcd(Sampler sampler, Map<String, String> setting) throws Exception {
-        LockBenchmarks locks = new LockBenchmarks(sampler);
+    /** Three of our members beside three of etcd, which serve our client and jetcd. */
+    private static void raftBesideEtcd(SuiteRun run) throws Exception {
         try (Server raft = Server.raft(3);
                 Server etcd = Server.etcd(3)) {
-            setting.putAll(raft.setting());
-            setting.put("servers of the rival", etcd.setting().getOrDefault("servers", ""));
-            List<Contender> both = List.of(
-                    Contender.leasehold(raft.uri()),
-                    Contender.leasehold(etcd.uri()).as("leasehold on etcd", Figure.Role.RIVAL));
-            List<Figure> figures = new ArrayList<>(locks.manyKeys(both));
-            figures.addAll(locks.freeKey(LockBenchmarks.FREE_KEY, both));
-            figures.addAll(new ProcessBenchmarks(sampler).raftRestarted(raft));
-            return figures;
+            describe(run, raft, etcd);
+            LockBenchmarks.all(
+                    run,
+                    List.of(
+                            Contender.leasehold(raft.uri()),
+                            Contender.leasehold(etcd.uri()).as("leasehold on etcd", Figure.Role.LIMIT),
+                            Rivals.jetcd(etcd.uri())));
+            run.measure("restart of all members", () -> new ProcessBenchmarks(run.sampler()).raftRestarted(raft));
         }
     }
 
-    private static List<Figure> records(Sampler sampler, Map<String, String> setting) throws Exception {
-        setting.put("records", "leases that others hold for a day; the requests are for other keys");
-        LockBenchmarks locks = new LockBenchmarks(sampler);
-        List<Figure> figures = new ArrayList<>(locks.recordCount("local", "local:empty", "local:full"));
+    private static void describe(SuiteRun run, Server raft, Server etcd) {
+        run.describe(raft.setting());
+        run.describe(Map.of("other servers", etcd.setting().getOrDefault("servers", "")));
+    }
+
+    private static void records(SuiteRun run) throws Exception {
+        run.describe(Map.of("records", "leases that others hold for a day; the requests are for other keys"));
+        LockBenchmarks locks = new LockBenchmarks(run.sampler());
+        run.measure("local", () -> locks.recordCount("local", "local:empty", "local:full"));
         Map<String, Callable<Server>> stores =
                 Map.of("raft, 1 member", () -> Server.raft(1), "redis", Server::redis, "etcd", () -> Server.etcd(1));
         for (Map.Entry<String, Callable<Server>> store : stores.entrySet()) {
             try (Server empty = store.getValue().call();
                     Server full = store.getValue().call()) {
-                figures.addAll(locks.recordCount(store.getKey(), empty.uri(), full.uri()));
+                run.measure(store.getKey(), () -> locks.recordCount(store.getKey(), empty.uri(), full.uri()));
             }
         }
-        return figures;
     }
 }

@@ -7,7 +7,7 @@
  *   <li>{@link io.leasehold.benchmarks.Rivals}, {@link io.leasehold.benchmarks.BareDrivers} and
  *       {@link io.leasehold.benchmarks.RaftMembers} use the other libraries.
  *   <li>The classes whose names end in {@code Benchmarks} measure.
- *   <li>{@link io.leasehold.benchmarks.Report} has the goals and writes the page.
+ *   <li>{@link io.leasehold.benchmarks.Report} writes the page.
  * </ul>
  */
 @NullMarked

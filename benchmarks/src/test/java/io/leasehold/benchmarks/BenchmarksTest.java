@@ -30,6 +30,16 @@ class BenchmarksTest {
     }
 
     @Test
+    void shortLivedPrintsTheRecordsAndTheHeap() {
+        StringWriter printed = new StringWriter();
+        int exit = new CommandLine(new Benchmarks())
+                .setOut(new PrintWriter(printed))
+                .execute("short-lived", "local:counted", "--count=50", "--threads=4", "--rest=PT0S");
+        assertThat(exit).isZero();
+        assertThat(printed.toString()).contains("50 keys at", "records: at most", "MiB of heap");
+    }
+
+    @Test
     void anUnknownSuiteIsRefusedWithTheKnownOnes() {
         assertThat(run("--provider", "zebra")).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(said.toString()).contains("no suite 'zebra'", "redis", "raft-client", "records");

@@ -57,6 +57,34 @@ class ReportTest {
                 """);
     }
 
+    @Test
+    void thePageOpensWithTheRatioToTheFastestOtherLibraryOfEachWorkload() throws IOException {
+        String same = Workload.SAME_KEY.title;
+        String many = Workload.NEW_KEY_32_THREADS.title;
+        new Run(
+                        "postgresql",
+                        Map.of(),
+                        List.of(
+                                new Figure("postgresql", same, "leasehold", Role.OURS, "us", List.of(30.0)),
+                                new Figure("postgresql", same, "bare", Role.LIMIT, "us", List.of(10.0)),
+                                new Figure("postgresql", same, "One 1.0", Role.RIVAL, "us", List.of(20.0)),
+                                new Figure("postgresql", same, "Two 2.0", Role.RIVAL, "us", List.of(60.0)),
+                                new Figure("postgresql", many, "leasehold", Role.OURS, "ops/s", List.of(400.0)),
+                                new Figure("postgresql", many, "One 1.0", Role.RIVAL, "ops/s", List.of(100.0)),
+                                new Figure("postgresql", many, "Two 2.0", Role.RIVAL, "ops/s", List.of(200.0))))
+                .write(results);
+        Files.writeString(
+                docs.resolve("PERFORMANCE.md"),
+                Report.BEGIN + "\nan old table\n" + Report.END + "\nMethod\n" + Report.MARKER);
+        assertThat(page().replaceAll(" +", " "))
+                .containsSubsequence(
+                        Report.BEGIN,
+                        "| [postgresql](#postgresql) | One, Two | 1.50 x | - | - | 0.50 x | - | - |",
+                        Report.END + "\nMethod\n",
+                        "| the same key | us | 30 | 10 (3 x) | 20 | 60 |")
+                .doesNotContain("an old table");
+    }
+
     /** {@code docs/PERFORMANCE.md} is what the stored figures give. */
     @Test
     void thePageOfThisProjectIsThatOfItsFigures() throws IOException {

@@ -1,0 +1,160 @@
+package io.leasehold.benchmarks;
+
+import io.leasehold.benchmarks.Figure.Role;
+import io.leasehold.benchmarks.LockClient.Held;
+import io.leasehold.benchmarks.Sampler.Sample;
+import io.leasehold.benchmarks.Sampler.WarmUp;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.HdrHistogram.Histogram;
+
+/** Measures clients that wait for a key. A method that returns figures is one workload. */
+record WaiterBenchmarks(Sampler sampler) {
+
+    private static final int WAITERS = 200;
+
+    /** 200 threads of several clients wait for one key. Then each takes it once. */
+    List<Figure> crowd(List<Contender> all) throws Exception {
+        Rounds rounds = new Rounds(sampler.pick(2, 8), new WarmUp(1, 1), 3);
+        return rounds.measure(sampler, waiting(all), (contender, clients, prefix) -> {
+            String key = LockBenchmarks.newKey();
+            Held first = clients.get(0).acquire(key);
+            LongAdder grants = new LongAdder();
+            try (Callers callers = new Callers(WAITERS, thread -> {
+                Held held = clients.get(thread % clients.size()).acquire(key);
+                grants.increment();
+                held.release();
+            })) {
+                TimeUnit.MILLISECONDS.sleep(400); // until they wait
+                long start = System.nanoTime();
+                first.release();
+                callers.await(sampler.pick(Duration.ofMillis(500), Duration.ofMillis(1_500)));
+                double perSecond = Math.max(1, grants.sum()) * 1e9 / (System.nanoTime() - start);
+                return List.of(new Sample(Workload.WAITERS.title, "hand-overs/s", perSecond));
+            }
+        });
+    }
+
+    /** 16 clients want the same key all the time. Each releases the key as soon as it has it. */
+    List<Figure> contendedKey(List<Contender> all) throws Exception {
+        Duration span = sampler.pick(Duration.ofMillis(400), Duration.ofSeconds(1));
+        int count = sampler.pick(4, 16);
+        return new Rounds(count, new WarmUp(1, 2), 3).measure(sampler, waiting(all), (contender, clients, prefix) -> {
+            String key = LockBenchmarks.newKey();
+            HandOvers handOvers = new HandOvers(count);
+            long start = System.nanoTime();
+            try (Callers callers = new Callers(count, client -> {
+                while (System.nanoTime() - start < span.toNanos()) {
+                    Held held = clients.get(client).acquire(key);
+                    handOvers.granted(client);
+                    held.release();
+                }
+            })) {
+                callers.await(span.plus(span.dividedBy(4)));
+                double perSecond = Math.max(1, handOvers.count()) * 1e9 / (System.nanoTime() - start);
+                String name = count + " clients, one key: ";
+                return List.of(
+                        new Sample(name + "hand-overs", "hand-overs/s", perSecond),
+                        new Sample(name + "fairness", "Jain index", handOvers.fairness()));
+            }
+        });
+    }
+
+    private static List<Contender> waiting(List<Contender> all) {
+        return all.stream()
+                .filter(contender -> contender.waits() && contender.role() != Role.LIMIT)
+                .toList();
+    }
+
+    /** Counts the grants of each client, and those that follow the grant of another client. */
+    private static final class HandOvers {
+        private final long[] grants;
+        private int last = -1;
+        private long count;
+
+        HandOvers(int clients) {
+            grants = new long[clients];
+        }
+
+        synchronized void granted(int client) {
+            grants[client]++;
+            if (last >= 0 && last != client) {
+                count++;
+            }
+            last = client;
+        }
+
+        synchronized long count() {
+            return count;
+        }
+
+        /** Jain's index: 1 if all clients got the same number of grants, 1/n if one of n got all. */
+        synchronized double fairness() {
+            double sum = LongStream.of(grants).sum();
+            double squares = LongStream.of(grants)
+                    .mapToDouble(each -> (double) each * each)
+                    .sum();
+            return sum == 0 ? 0 : sum * sum / (grants.length * squares);
+        }
+    }
+
+    /** From the call of release to the grant of the one client that waits. */
+    List<Figure> handOver(List<Contender> all) throws Exception {
+        boolean pollsRarely =
+                List.of("dynamodb", "s3").contains(Contender.scheme(all.get(0).uri()));
+        int count = sampler.pick(1, pollsRarely ? 2 : 8);
+        return new Rounds(2, new WarmUp(1, 1), 3).measure(sampler, waiting(all), (contender, clients, key) -> {
+            Histogram nanos = handOvers(clients, key, count, Duration.ofMillis(60));
+            return List.of(new Sample("hand-over to one waiter", "us", nanos.getValueAtPercentile(50) / 1e3));
+        });
+    }
+
+    private record Grant(Held held, long nanoTime) {}
+
+    /**
+     * Two clients hand a key to each other. Each has a thread of its own, because some libraries release only on the thread that acquired.
+     *
+     * @param hold how long the next client has waited when the holder releases
+     * @return nanoseconds
+     */
+    static Histogram handOvers(List<LockClient> clients, String key, int count, Duration hold) throws Exception {
+        Histogram nanos = new Histogram(3);
+        List<ExecutorService> threads = IntStream.range(0, 2)
+                .mapToObj(i -> Executors.newSingleThreadExecutor())
+                .toList();
+        try {
+            Grant grant = new Grant(
+                    threads.get(0).submit(() -> clients.get(0).acquire(key)).get(), 0);
+            for (int i = 1; i <= count; i++) {
+                LockClient next = clients.get(i % 2);
+                Future<Grant> waiting =
+                        threads.get(i % 2).submit(() -> new Grant(next.acquire(key), System.nanoTime()));
+                TimeUnit.NANOSECONDS.sleep(hold.toNanos());
+                long released = release(threads.get((i + 1) % 2), grant.held());
+                grant = waiting.get();
+                nanos.recordValue(Math.max(0, grant.nanoTime() - released));
+            }
+            long unused = release(threads.get(count % 2), grant.held());
+            return nanos;
+        } finally {
+            threads.forEach(ExecutorService::shutdownNow);
+        }
+    }
+
+    /** Returns when release was called. */
+    private static long release(ExecutorService thread, Held held) throws Exception {
+        return thread.submit(() -> {
+                    long called = System.nanoTime();
+                    held.release();
+                    return called;
+                })
+                .get();
+    }
+}

@@ -1,0 +1,17 @@
+package io.leasehold.benchmarks;
+
+/** The workloads of the comparison with which the page opens, in its order. */
+enum Workload {
+    SAME_KEY("the same key"),
+    NEW_KEY("a new key"),
+    OTHER_CLIENTS_KEY("another client's key"),
+    NEW_KEY_32_THREADS("a new key, 32 threads"),
+    REFUSED("a refused tryAcquire"),
+    WAITERS("200 waiters");
+
+    final String title;
+
+    Workload(String title) {
+        this.title = title;
+    }
+}
