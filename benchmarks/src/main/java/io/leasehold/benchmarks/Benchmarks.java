@@ -43,7 +43,6 @@ final class Benchmarks implements Callable<Integer> {
     /** With the build before it, the plain run ends within 20 minutes. */
     private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_110);
 
-    private static final Duration LONGEST_SUITE = Duration.ofHours(1);
     private static final Logger GRPC = Logger.getLogger("io.grpc"); // a logger that nobody refers to forgets its level
 
     @Option(names = "--provider", paramLabel = "NAME", description = "Run only this suite; repeatable.")
@@ -138,7 +137,9 @@ final class Benchmarks implements Callable<Integer> {
         for (Suite suite : suites) {
             long start = System.nanoTime();
             later -= suite.seconds();
-            Duration limit = isPlain ? limitOf(suite, Duration.ofNanos(start - begin), later) : LONGEST_SUITE;
+            Duration limit = isPlain
+                    ? limitOf(suite, Duration.ofNanos(start - begin), later)
+                    : Duration.ofSeconds(suite.seconds() * (isLong ? 10L : 3L));
             SuiteRun run = new SuiteRun(suite.name(), quick, isLong, limit);
             run.describe(setting);
             System.out.println(suite.name());
@@ -163,7 +164,7 @@ final class Benchmarks implements Callable<Integer> {
     }
 
     /** A suite that is slow may use the time that others have saved, but leaves the later ones most of theirs. */
-    static Duration limitOf(Suite suite, Duration elapsed, int secondsOfLater) {
+    private static Duration limitOf(Suite suite, Duration elapsed, int secondsOfLater) {
         Duration left = LONGEST_PLAIN_RUN.minus(elapsed).minusSeconds(secondsOfLater * 3L / 4);
         return Durations.min(left, Duration.ofSeconds(2L * suite.seconds()));
     }

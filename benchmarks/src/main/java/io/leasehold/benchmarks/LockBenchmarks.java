@@ -43,9 +43,10 @@ record LockBenchmarks(Sampler sampler) {
         run.measure(Workload.NEW_KEY.title, () -> locks.newKeys(libraries, 1));
         run.measure(Workload.OTHER_CLIENTS_KEY.title, () -> locks.otherClientsKey(libraries));
         run.measure(Workload.REFUSED.title, () -> locks.refused(libraries));
-        run.measure("16 clients, one key", () -> waiters.contendedKey(libraries));
-        run.measure(Workload.WAITERS.title, () -> waiters.crowd(libraries));
         run.measure("hand-over to one waiter", () -> waiters.handOver(libraries));
+        run.measure("16 clients, one key", () -> waiters.contendedKey(libraries));
+        // last: after its abandoned waiters, a waiter of jetcd can miss its turn
+        run.measure(Workload.WAITERS.title, () -> waiters.crowd(libraries));
         if (run.isLong() && RequestCounter.counts(contenders.get(0).uri())) {
             run.measure("requests and allocation", () -> locks.costOfSameKey(contenders));
         }

@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.Durations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,15 +19,13 @@ final class SuiteRun {
 
     private static final String FAILED = "failed";
     private static final String UNSTABLE = "still getting faster after the warm-up";
-    private static final Duration LONGEST_WORKLOAD = Duration.ofSeconds(50);
-    private static final Duration LONGEST_WORKLOAD_OF_RAFT = Duration.ofSeconds(130);
-
-    /** A suite that has more time than this lets each workload use all of it. */
-    private static final Duration PATIENT = Duration.ofMinutes(20);
+    private static final Duration WORKLOAD = Duration.ofSeconds(50);
+    private static final Duration WORKLOAD_OF_RAFT = Duration.ofSeconds(130);
 
     private final Sampler sampler;
     private final boolean isLong;
     private final long endNanos;
+    private final Duration perWorkload;
     private final Map<String, String> setting = new TreeMap<>();
     private final List<Figure> figures = new ArrayList<>();
     private Consumer<Run> afterEachWorkload = run -> {};
@@ -41,6 +40,7 @@ final class SuiteRun {
         this.sampler = new Sampler(suite, isQuick, work -> note(UNSTABLE, work));
         this.isLong = isLong;
         this.endNanos = System.nanoTime() + limit.toNanos();
+        this.perWorkload = Durations.max(sampler.isOfRaft() ? WORKLOAD_OF_RAFT : WORKLOAD, limit.dividedBy(4));
     }
 
     Sampler sampler() {
@@ -57,8 +57,7 @@ final class SuiteRun {
 
     /** Blocks until the workload has ended or is given up. Processes that it has started end with it. */
     void measure(String name, Callable<List<Figure>> workload) throws InterruptedException {
-        Duration longest = sampler.isOfRaft() ? LONGEST_WORKLOAD_OF_RAFT : LONGEST_WORKLOAD;
-        long limit = nanosLeft() > PATIENT.toNanos() ? nanosLeft() : Math.min(nanosLeft(), longest.toNanos());
+        long limit = Math.min(nanosLeft(), perWorkload.toNanos());
         long start = System.nanoTime();
         FutureTask<List<Figure>> task = new FutureTask<>(workload);
         if (limit > 0) {
