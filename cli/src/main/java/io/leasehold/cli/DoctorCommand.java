@@ -75,8 +75,7 @@ final class DoctorCommand extends ProviderCommand {
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
             measured = measure(client);
         }
-        Collection<Capability> promises =
-                required.isEmpty() ? measured.traits().withdrawn().keySet() : required;
+        Collection<Capability> promises = required.isEmpty() ? faults(measured.traits()) : required;
         Diagnosis diagnosis = new Diagnosis(measured, promises, ttl);
         List<String> changes = diagnosis.changes();
         if (json) {
@@ -90,6 +89,14 @@ final class DoctorCommand extends ProviderCommand {
             }
         }
         return changes.isEmpty() ? ExitCode.OK : ExitCode.UNSAFE_PROVIDER;
+    }
+
+    /** What the back end fails to give. A store that forgets no keys because nobody has asked it to is healthy. */
+    static List<Capability> faults(ProviderTraits traits) {
+        return traits.withdrawn().entrySet().stream()
+                .filter(withdrawn -> !withdrawn.getValue().contains("set forget-keys=on"))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private void observe(LeaseEvent event) {

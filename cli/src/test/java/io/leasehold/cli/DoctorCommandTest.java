@@ -63,6 +63,15 @@ class DoctorCommandTest {
     }
 
     @Test
+    void aStoreThatWasNotAskedToForgetKeysHasNoFault() {
+        ProviderTraits traits = ProviderTraits.of(Duration.ofMillis(200), Capability.FORGETS_KEYS);
+        assertThat(DoctorCommand.faults(traits.withdraw(Capability.FORGETS_KEYS, "set forget-keys=on when")))
+                .isEmpty();
+        assertThat(DoctorCommand.faults(traits.withdraw(Capability.FORGETS_KEYS, "no right to delete")))
+                .containsExactly(Capability.FORGETS_KEYS);
+    }
+
+    @Test
     void aPromiseThatIsRequiredMustBeKept() {
         ProviderTraits traits = ProviderTraits.of(Duration.ofMillis(200), Capability.SURVIVES_RESTART)
                 .withdraw(Capability.SURVIVES_RESTART, "appendonly is no");

@@ -21,6 +21,7 @@ final class S3Errors {
     private static final int CONFLICT = 409;
 
     private static final int SERVER_ERROR = 500;
+    private static final int NOT_IMPLEMENTED = 501;
     private static final Set<Integer> PASSING_STATUSES = Set.of(408, 500, 502, 503, 504);
 
     private S3Errors() {}
@@ -52,6 +53,15 @@ final class S3Errors {
         return isCausedBy(error, List.of(ConnectException.class, NoRouteToHostException.class));
     }
 
+    static boolean isNotImplemented(S3Exception answer) {
+        return answer.statusCode() == NOT_IMPLEMENTED;
+    }
+
+    /** Tells whether the object is missing, or has only a delete marker. */
+    static boolean isMissing(S3Exception answer) {
+        return code(answer).equals("NoSuchKey");
+    }
+
     private static boolean isCausedBy(Throwable error, List<Class<? extends IOException>> types) {
         return Stream.iterate(error, cause -> cause != null, Throwable::getCause)
                 .anyMatch(cause -> types.stream().anyMatch(type -> type.isInstance(cause)));
@@ -61,6 +71,13 @@ final class S3Errors {
     static RuntimeException ofWrite(String object, S3Exception answer) {
         return answer.statusCode() < SERVER_ERROR
                 ? refusal("write " + object, answer, "s3:PutObject and s3:GetObject")
+                : answer;
+    }
+
+    /** As {@link #ofWrite}. */
+    static RuntimeException ofDelete(String object, S3Exception answer) {
+        return answer.statusCode() < SERVER_ERROR
+                ? refusal("delete " + object, answer, "s3:DeleteObject and s3:GetObject")
                 : answer;
     }
 

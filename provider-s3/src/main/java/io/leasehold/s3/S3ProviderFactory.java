@@ -1,6 +1,7 @@
 package io.leasehold.s3;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseClock;
 import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
@@ -9,6 +10,7 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
+import io.leasehold.spi.Deadline;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +38,11 @@ public final class S3ProviderFactory extends RecordStoreFactory {
             "The ttl of RedDB's processes, whose leases are taken over. All clients set it.");
     private static final Setting<Duration> CONNECT_TIMEOUT =
             Setting.duration("connect-timeout", Duration.ofSeconds(15), "How long opening may take.");
+    private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
+            "forget-keys",
+            Forgetting.OFF,
+            "On lets this client delete the records of unused keys, if the server deletes conditionally. Set it only when"
+                    + " no client of the first release is left.");
 
     /** More than a client's lists and acquires use together, so that a heartbeat finds one. */
     private static final int CONNECTIONS = 100;
@@ -45,13 +52,24 @@ public final class S3ProviderFactory extends RecordStoreFactory {
 
     private final Function<ProviderSettings, S3Client> clients;
 
+    /** Whether the client deletes records. */
+    enum Forgetting {
+        OFF,
+        ON
+    }
+
     /** For {@link java.util.ServiceLoader}. */
     public S3ProviderFactory() {
         this(S3ProviderFactory::open);
     }
 
     S3ProviderFactory(Function<ProviderSettings, S3Client> clients) {
-        super("s3", Capability.SURVIVES_RESTART, Capability.SURVIVES_POWER_LOSS, Capability.SURVIVES_FAILOVER);
+        super(
+                "s3",
+                Capability.SURVIVES_RESTART,
+                Capability.SURVIVES_POWER_LOSS,
+                Capability.SURVIVES_FAILOVER,
+                Capability.FORGETS_KEYS);
         this.clients = clients;
     }
 
@@ -79,7 +97,11 @@ public final class S3ProviderFactory extends RecordStoreFactory {
                 (folder.isEmpty() ? "leases" : folder) + "/",
                 redDbTtl);
         try {
-            store.requireConditions(settings.get(CONNECT_TIMEOUT));
+            Deadline deadline = new Deadline(settings.get(CONNECT_TIMEOUT), LeaseClock.system());
+            store.requireConditions(deadline);
+            if (settings.get(FORGET_KEYS) == Forgetting.ON) {
+                store.startForgetting(deadline);
+            }
             return store;
         } catch (Exception e) {
             store.close();
@@ -93,7 +115,12 @@ public final class S3ProviderFactory extends RecordStoreFactory {
             ProviderTraits declared,
             RecordStore store,
             ProviderSettings settings) {
-        builder.traits(declared.withPollInterval(settings.get(ReadCosts.POLL_INTERVAL)))
+        // withdrawn, not left out: this client must follow the floor of those that delete
+        ProviderTraits kept = ((S3RecordStore) store)
+                .obstacleToForgetting()
+                .map(reason -> declared.withdraw(Capability.FORGETS_KEYS, reason))
+                .orElse(declared);
+        builder.traits(kept.withPollInterval(settings.get(ReadCosts.POLL_INTERVAL)))
                 .maxChecksPerSecond(settings.get(ReadCosts.MAX_CHECKS_PER_SECOND));
     }
 
@@ -129,6 +156,12 @@ public final class S3ProviderFactory extends RecordStoreFactory {
     @Override
     public List<Setting<?>> settings() {
         return List.of(
-                REGION, ENDPOINT, CONNECT_TIMEOUT, REDDB_TTL, ReadCosts.POLL_INTERVAL, ReadCosts.MAX_CHECKS_PER_SECOND);
+                REGION,
+                ENDPOINT,
+                CONNECT_TIMEOUT,
+                REDDB_TTL,
+                FORGET_KEYS,
+                ReadCosts.POLL_INTERVAL,
+                ReadCosts.MAX_CHECKS_PER_SECOND);
     }
 }

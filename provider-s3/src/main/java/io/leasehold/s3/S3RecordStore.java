@@ -16,7 +16,9 @@ import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -53,7 +55,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
-/** Keeps each record in one object, whose ETag is the version. A write has the condition that the object still has this ETag. */
+/** Keeps each record in one object, whose ETag is the version. A write or a deletion has the condition that the object still has this ETag. */
 final class S3RecordStore implements RecordStore {
 
     /** Each object begins with a random field: the ETag is a hash of the content, and no version may come again. */
@@ -61,13 +63,14 @@ final class S3RecordStore implements RecordStore {
 
     private static final int PRECONDITION_FAILED = 412;
 
-    private static final int NOT_IMPLEMENTED = 501;
-
     /** The SDK counts in milliseconds, and refuses zero. */
     private static final Duration SHORTEST = Duration.ofMillis(1);
 
     /** Below the 50 connections that a client of the SDK has. */
     private static final int AT_A_TIME = 32;
+
+    /** Together with the reads, they leave connections for heartbeats. */
+    private static final int DELETIONS_AT_A_TIME = 8;
 
     /** MinIO closes the connection after it has refused a write, and does not say so. The next write on it would get no answer. */
     private static final ExecutionInterceptor CLOSE_IF_REFUSED = new ExecutionInterceptor() {
@@ -100,6 +103,9 @@ final class S3RecordStore implements RecordStore {
     private final Optional<Duration> redDbTtl;
     private final ParallelRequests batches = new ParallelRequests(AT_A_TIME, "leasehold-s3-batch", LeaseClock.system());
     private final ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("leasehold-s3"));
+    private volatile Optional<String> obstacleToForgetting = Optional.of(
+            "clients of the first release may use this folder and would repeat the tokens of a forgotten key; set"
+                    + " forget-keys=on when none is left");
 
     /**
      * Sends nothing yet.
@@ -115,8 +121,7 @@ final class S3RecordStore implements RecordStore {
     }
 
     /** Refuses a server that ignores a condition. Writes an object that is no record. */
-    void requireConditions(Duration timeout) throws Exception {
-        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+    void requireConditions(Deadline deadline) throws Exception {
         boolean unused = isProbeApplied("If-None-Match", Version.ABSENT, deadline); // from now on the object is there
         if (isProbeApplied("If-None-Match", Version.ABSENT, deadline)) {
             throw ignored("If-None-Match");
@@ -134,7 +139,7 @@ final class S3RecordStore implements RecordStore {
             return onThread(deadline.left(), () -> put(object, expected, "", mayRepeat, deadline.left()))
                     .isPresent();
         } catch (S3Exception e) {
-            if (e.statusCode() == NOT_IMPLEMENTED) {
+            if (S3Errors.isNotImplemented(e)) {
                 throw new UnsafeBackendException(
                         "the condition " + condition + " of writes to bucket '" + bucket + "'",
                         "a server that does not implement it: " + e.getMessage(),
@@ -149,6 +154,16 @@ final class S3RecordStore implements RecordStore {
                 "the condition " + condition + " of writes to bucket '" + bucket + "'",
                 "a server that ignores it, so two clients could hold one lease",
                 "a server that keeps it");
+    }
+
+    /** Lets this store delete records, if the server and the client's rights allow that without loss. */
+    void startForgetting(Deadline deadline) throws Exception {
+        obstacleToForgetting = onThread(deadline.left(), new DeletionProbe(this, names.folder(), deadline)::obstacle);
+    }
+
+    /** Why this store deletes nothing; empty if it does. */
+    Optional<String> obstacleToForgetting() {
+        return obstacleToForgetting;
     }
 
     @Override
@@ -201,7 +216,7 @@ final class S3RecordStore implements RecordStore {
     }
 
     /** Returns the new version, or empty if the object has another one than expected. */
-    private Optional<Version> put(
+    Optional<Version> put(
             String object, Version expected, String content, Predicate<RuntimeException> mayRepeat, Duration timeout)
             throws InterruptedException {
         PutObjectRequest.Builder put = PutObjectRequest.builder().bucket(bucket).key(object);
@@ -225,6 +240,62 @@ final class S3RecordStore implements RecordStore {
                 return Optional.empty();
             }
             throw S3Errors.ofWrite(bucket + "/" + object, e);
+        }
+    }
+
+    @Override
+    public boolean delete(String key, Version expected, Duration timeout) throws Exception {
+        requireForgetting();
+        return onThread(timeout, () -> remove(names.of(key), expected, timeout));
+    }
+
+    /** Sends a request for each record: that a server keeps the condition of one deletion says nothing about {@code DeleteObjects}. */
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+        requireForgetting();
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        List<Future<Boolean>> answers = new ArrayList<>();
+        try {
+            for (Map.Entry<String, Version> record : expected.entrySet()) {
+                if (answers.size() >= DELETIONS_AT_A_TIME) {
+                    await(answers.get(answers.size() - DELETIONS_AT_A_TIME), deadline.left());
+                }
+                answers.add(
+                        threads.submit(() -> remove(names.of(record.getKey()), record.getValue(), deadline.left())));
+            }
+            for (Future<Boolean> answer : answers) {
+                await(answer, deadline.left());
+            }
+        } finally {
+            answers.forEach(answer -> answer.cancel(true));
+        }
+    }
+
+    private void requireForgetting() {
+        obstacleToForgetting.ifPresent(reason -> {
+            throw new UnsupportedOperationException("this client deletes no records: " + reason);
+        });
+    }
+
+    /** Returns false if the object has another version than expected. Names no version id: its removal would make an older record the current one. */
+    boolean remove(String object, Version expected, Duration timeout) throws InterruptedException {
+        if (expected.equals(Version.ABSENT)) {
+            return false; // a server may take an empty condition for none
+        }
+        try {
+            Retries.within(
+                    timeout,
+                    S3Errors::isTurnedAway,
+                    left -> s3.deleteObject(delete -> delete.bucket(bucket)
+                            .key(object)
+                            .ifMatch(expected.text())
+                            .overrideConfiguration(once(left))));
+            return true;
+        } catch (S3Exception e) {
+            if (e.statusCode() == PRECONDITION_FAILED || S3Errors.isMissing(e)) {
+                return false;
+            }
+            throw S3Errors.ofDelete(bucket + "/" + object, e);
         }
     }
 
@@ -281,7 +352,10 @@ final class S3RecordStore implements RecordStore {
 
     /** Waits for a request. An interrupt of the caller cannot end a read from a socket, so the request runs on a thread of its own. */
     private <T> T onThread(Duration timeout, Callable<T> request) throws Exception {
-        Future<T> answer = threads.submit(request);
+        return await(threads.submit(request), timeout);
+    }
+
+    private static <T> T await(Future<T> answer, Duration timeout) throws Exception {
         try {
             return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -130,6 +132,24 @@ class S3RequestsTest {
             S3Leases.using(s3, "s3://test--usw2-az1--x-s3").open().close();
         }
         assertThat(requests).hasSize(3).noneMatch(request -> request.containsKey("Content-MD5"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "501 NotImplemented, does not implement",
+        "400 InvalidRequest, InvalidRequest",
+        "404 NoSuchKey;412 PreconditionFailed, refuses to create",
+        "404 NoSuchKey;200 OK;412 PreconditionFailed;412 PreconditionFailed, although its condition",
+        "404 NoSuchKey;200 OK;412 PreconditionFailed;200 OK;404 NoSuchKey;412 PreconditionFailed, refuses to create",
+        "500 InternalError;404 NoSuchKey;200 OK;200 OK, ignores the condition"
+    })
+    void r14_2_aServerThatCannotDeleteSafelyForgetsNothing(String toTheProbe, String reason) {
+        answers.addAll(List.of(OK, REFUSED, REFUSED));
+        answers.addAll(List.of(toTheProbe.split(";", -1)));
+        try (LeaseClient leases = LeaseClient.open(uri() + "&forget-keys=on")) {
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains(reason);
+        }
+        assertThat(answers).isEmpty();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Capability;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
@@ -68,7 +69,7 @@ class S3RightsTest {
                 LeaseClient leases = open(s3);
                 LeaseClient other = open(s3)) {
             useEveryFeature(leases, other);
-            assertThat(leases.traits().withdrawn()).isEmpty();
+            assertThat(leases.traits().withdrawn()).containsOnlyKeys(Capability.FORGETS_KEYS);
             assertThatThrownBy(() ->
                             s3.deleteObject(delete -> delete.bucket("test").key("leases/conditions")))
                     .as("what the policy does not allow")
@@ -119,6 +120,21 @@ class S3RightsTest {
                     .isInstanceOf(LeaseUnavailableException.class)
                     .hasMessageContaining("AccessDenied")
                     .hasMessageContaining(missing);
+        }
+    }
+
+    @Test
+    void r14_2_withoutTheRightToDeleteNothingIsForgottenAndNoProbeIsLeft() throws Exception {
+        try (S3Client s3 = clientWith(rightsOfTheReadme());
+                LeaseClient leases = LeaseClient.builder()
+                        .provider(S3Leases.using(s3, "s3://test?forget-keys=on"))
+                        .open()) {
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS))
+                    .contains("AccessDenied", "s3:DeleteObject");
+            assertThat(s3.listObjectsV2(list -> list.bucket("test").prefix("leases/conditions-"))
+                            .contents())
+                    .isEmpty();
+            leases.tryAcquire("kept").orElseThrow().release();
         }
     }
 

@@ -23,6 +23,9 @@ record Layout(String root) {
     /** The data of the root: what is below it is ours. */
     static final byte[] MARKER = "leasehold-records 1\n".getBytes(StandardCharsets.UTF_8);
 
+    /** The data of a root whose keys may be forgotten. Clients of the first release refuse it: they would give such a key a token again. */
+    static final byte[] FORGETTING_MARKER = "leasehold-records 2\n".getBytes(StandardCharsets.UTF_8);
+
     private static final int BUCKETS = 256;
 
     /** What ZooKeeper takes as a path, without its own subtree. */

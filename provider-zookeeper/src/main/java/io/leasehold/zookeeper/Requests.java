@@ -48,7 +48,7 @@ final class Requests {
             Code.THROTTLEDOP);
 
     /** The server answers so if the znode was not as the write expected it. */
-    private static final Set<Code> REFUSED = EnumSet.of(Code.BADVERSION, Code.NONODE, Code.NODEEXISTS);
+    private static final Set<Code> REFUSED = EnumSet.of(Code.BADVERSION, Code.NONODE, Code.NODEEXISTS, Code.NOTEMPTY);
 
     private static final Set<Code> OF_CONNECTION =
             EnumSet.of(Code.CONNECTIONLOSS, Code.SESSIONEXPIRED, Code.SESSIONMOVED);
@@ -116,9 +116,9 @@ final class Requests {
         return answer;
     }
 
-    static CompletableFuture<Stat> write(ZooKeeper zk, String path, byte[] data, int version) {
+    static CompletableFuture<Stat> stat(ZooKeeper zk, String path) {
         Answer<Stat> answer = new Answer<>();
-        zk.setData(path, data, version, (code, p, ctx, stat) -> answer.give(code, p, stat), null);
+        zk.exists(path, false, (code, p, ctx, stat) -> answer.give(code, p, stat), null);
         return answer;
     }
 
@@ -175,6 +175,11 @@ final class Requests {
             unknown.initCause(new IllegalArgumentException("code " + code + " for " + path, e));
             return unknown;
         }
+    }
+
+    /** What the server would answer to a write of a znode that has another version than expected. */
+    static CompletionException refusal(String path) {
+        return new CompletionException(failure(Code.BADVERSION.intValue(), path));
     }
 
     /** What ZooKeeper answered, without what futures have wrapped around it. */

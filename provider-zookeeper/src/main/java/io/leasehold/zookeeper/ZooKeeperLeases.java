@@ -41,6 +41,7 @@ public final class ZooKeeperLeases implements ProviderBuilder {
                     Capability.SURVIVES_FAILOVER,
                     Capability.PUSH_WATCH,
                     Capability.FAIR_QUEUE,
+                    Capability.FORGETS_KEYS,
                     Capability.CLOCK_FREE_EXPIRY,
                     Capability.BATCHED_HEARTBEATS)
             .withWaiting(BOUND, BOUND, LOOKS_PER_TTL);
@@ -50,6 +51,7 @@ public final class ZooKeeperLeases implements ProviderBuilder {
     private String namespace = ZooKeeperProviderFactory.DEFAULT_NAMESPACE;
     private List<ACL> acl = Ids.OPEN_ACL_UNSAFE;
     private Duration connectTimeout = ZooKeeperProviderFactory.DEFAULT_CONNECT_TIMEOUT;
+    private boolean startsForgetting;
 
     private ZooKeeperLeases(Connection connection, String base) {
         this.connection = connection;
@@ -103,6 +105,15 @@ public final class ZooKeeperLeases implements ProviderBuilder {
     }
 
     /**
+     * Lets all clients of the namespace delete the records of unused keys, as the setting {@code forget-keys=on} does. Call this only when no client of
+     * the first release is left: it would repeat the tokens of a forgotten key. The namespace keeps the setting, and such clients can no longer open it.
+     */
+    public ZooKeeperLeases forgetKeys() {
+        this.startsForgetting = true;
+        return this;
+    }
+
+    /**
      * Opens the provider: makes the namespace if it is missing, and finds out what the servers give.
      *
      * @param context the clock to observe on, and where a capability that is withdrawn is reported
@@ -113,15 +124,26 @@ public final class ZooKeeperLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return open(connection, new Layout(base + "/" + namespace), NewZnodes.with(acl), connectTimeout, context);
+        return open(
+                connection,
+                new Layout(base + "/" + namespace),
+                NewZnodes.with(acl),
+                startsForgetting,
+                connectTimeout,
+                context);
     }
 
     /** Closes the connection if it throws (rule 12.3). */
     static WriteLeaseProvider open(
-            Connection connection, Layout layout, NewZnodes newZnodes, Duration timeout, ProviderContext context) {
+            Connection connection,
+            Layout layout,
+            NewZnodes newZnodes,
+            boolean startsForgetting,
+            Duration timeout,
+            ProviderContext context) {
         ZooKeeperRecordStore store = new ZooKeeperRecordStore(connection, layout, newZnodes);
         try {
-            Map<Capability, String> missing = store.prepare(timeout);
+            Map<Capability, String> missing = store.prepare(startsForgetting, timeout);
             RecordStoreProvider provider =
                     RecordStoreProvider.over(store, context).traits(TRAITS).build();
             missing.forEach(provider::withdraw);

@@ -21,7 +21,7 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.client.ZKClientConfig;
 
 /**
- * Leases in ZooKeeper: {@code zookeeper://host1:2181,host2:2181/path?namespace=prod}. One persistent znode per key ever used holds
+ * Leases in ZooKeeper: {@code zookeeper://host1:2181,host2:2181/path?namespace=prod}. One persistent znode per key holds
  * the record; sessions and ephemeral znodes decide nothing. An application that has a client of its own uses
  * {@link ZooKeeperLeases}.
  */
@@ -47,15 +47,35 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
                     + " namespace; else it is creator with a user or SASL.");
     private static final Setting<String> SASL = Setting.text(
             "sasl", "", "The section of the JAAS configuration to authenticate with; empty for none of ours.");
+    private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
+            "forget-keys",
+            Forgetting.OFF,
+            "On lets all clients of the namespace delete the records of unused keys, for good. Set it only when no client"
+                    + " of the first release is left.");
 
-    static final List<Setting<?>> ALL =
-            List.of(NAMESPACE, CONNECT_TIMEOUT, SESSION_TIMEOUT, ACL_OF_NEW, SASL, Tls.MODE, Tls.CA, Tls.CERT, Tls.KEY);
+    static final List<Setting<?>> ALL = List.of(
+            NAMESPACE,
+            CONNECT_TIMEOUT,
+            SESSION_TIMEOUT,
+            ACL_OF_NEW,
+            SASL,
+            FORGET_KEYS,
+            Tls.MODE,
+            Tls.CA,
+            Tls.CERT,
+            Tls.KEY);
 
     /** Who may use new znodes. */
     enum Acl {
         AUTO,
         OPEN,
         CREATOR
+    }
+
+    /** Whether the namespace begins to forget keys. */
+    enum Forgetting {
+        OFF,
+        ON
     }
 
     /** For {@link java.util.ServiceLoader}. */
@@ -90,7 +110,16 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
     public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         Layout layout = layout(settings);
         return ZooKeeperLeases.open(
-                Connection.owned(client(settings)), layout, acl(settings), settings.get(CONNECT_TIMEOUT), context);
+                Connection.owned(client(settings)),
+                layout,
+                acl(settings),
+                startsForgetting(settings),
+                settings.get(CONNECT_TIMEOUT),
+                context);
+    }
+
+    static boolean startsForgetting(ProviderSettings given) {
+        return given.get(FORGET_KEYS) == Forgetting.ON;
     }
 
     /** Checks the settings against each other, before any traffic. */

@@ -1,7 +1,10 @@
 package io.leasehold.zookeeper;
 
+import static io.leasehold.zookeeper.ZnodeVersion.ANY;
+
 import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
@@ -22,7 +25,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
@@ -53,6 +56,7 @@ import org.apache.zookeeper.data.Stat;
 /**
  * Compares and sets persistent znodes, one per key. Nothing else of ZooKeeper is relied on: neither sessions nor ephemeral znodes nor
  * their clocks. A heartbeat is a write, so a quorum answers it. A write is sent again only if the server has turned it away.
+ * {@link Guards} keep it from a later znode of the same name.
  *
  * <p>If somebody waits for a key already, the next waiters join beside its record, as children of the znode. So they never get into the way
  * of the holder's release. Whoever reads the record sees them at the end of the queue, and whoever writes it next takes them over.
@@ -69,16 +73,7 @@ final class ZooKeeperRecordStore implements RecordStore {
 
     private static final int MAILBOXES = 256;
 
-    /** As a condition, ZooKeeper takes this data version for "any". Nevertheless most servers count through it (ZOOKEEPER-4743). */
-    private static final int ANY = -1;
-
     private static final int BEFORE_ANY = -2;
-
-    /**
-     * In {@link Version#note}: waiters have joined that the writer of this version has not seen. What it remembers is no record to decide on,
-     * for example whether a release leaves the key to nobody.
-     */
-    private static final String UNSEEN = "?";
 
     /** The sequence number at the end of a child's name. */
     private static final int SEQUENCE_DIGITS = 10;
@@ -87,6 +82,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     private final Layout layout;
     private final NewZnodes newZnodes;
     private final Watches watches;
+    private final Guards guards = new Guards();
     private final String mailbox = Integer.toString(ThreadLocalRandom.current().nextInt(MAILBOXES));
     private final Map<String, List<Changes>> waiting = new ConcurrentHashMap<>();
     private final AtomicBoolean isMailboxWatched = new AtomicBoolean();
@@ -95,6 +91,8 @@ final class ZooKeeperRecordStore implements RecordStore {
     private volatile List<ACL> acl;
     private volatile boolean isEnsemble = true;
     private volatile long syncedSession;
+    private volatile byte[] marker = Layout.MARKER;
+    private volatile boolean forgetsKeys;
 
     /** Closes the connection when it is closed. {@link #prepare} comes first. */
     ZooKeeperRecordStore(Connection connection, Layout layout, NewZnodes newZnodes) {
@@ -105,106 +103,153 @@ final class ZooKeeperRecordStore implements RecordStore {
         this.acl = newZnodes.acl();
     }
 
-    /**
-     * Tells which write a znode's data comes from. The data version alone would repeat: for a znode that somebody deleted and created again,
-     * and after 2^32 writes.
-     *
-     * @param transaction the zxid of the write, which ZooKeeper never gives twice
-     * @param dataVersion the next write is conditional on it. It counts the writes of the znode, and overflows
-     */
-    record ZnodeVersion(long transaction, int dataVersion) {
-
-        private static final int TRANSACTION_DIGITS = 16;
-
-        static ZnodeVersion of(Version version) {
-            String text = version.text();
-            return new ZnodeVersion(
-                    HexFormat.fromHexDigitsToLong(text, 0, TRANSACTION_DIGITS),
-                    Integer.parseInt(text.substring(TRANSACTION_DIGITS + 1)));
-        }
-
-        static Version of(Stat stat, String note) {
-            return new Version(HexFormat.of().toHexDigits(stat.getMzxid()) + "." + stat.getVersion(), note);
-        }
-    }
-
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
             throws InterruptedException {
-        byte[] data = RecordCodec.encode(record);
+        byte[] json = RecordCodec.encode(record);
         String path = layout.pathOf(key);
         return write(
                 key,
                 timeout,
-                (zk, deadline) -> expected.equals(Version.ABSENT)
-                        ? create(zk, path, data, deadline)
-                        : replace(zk, path, expected, data, record.mailbox(), deadline));
+                (zk, deadline) -> written(
+                        expected.equals(Version.ABSENT)
+                                ? create(zk, path, json, List.of(), deadline)
+                                : guards.send(
+                                        zk,
+                                        path,
+                                        ZnodeVersion.of(expected),
+                                        deadline,
+                                        seen -> replace(zk, path, seen, json, record.mailbox(), deadline))));
     }
 
-    private interface Request {
-        Version send(ZooKeeper zk, Deadline deadline) throws InterruptedException;
+    private static Written written(ZnodeVersion version) {
+        return Written.as(version.toVersion());
     }
 
-    private Written write(String key, Duration timeout, Request request) throws InterruptedException {
-        String what = "writing '" + key + "'";
+    private interface Request<T> {
+        T send(ZooKeeper zk, Deadline deadline) throws InterruptedException;
+    }
+
+    private Written write(String key, Duration timeout, Request<Written> request) throws InterruptedException {
+        return change("writing '" + key + "'", timeout, Written.REFUSED, request);
+    }
+
+    private <T> T change(String what, Duration timeout, T ifRefused, Request<T> request) throws InterruptedException {
         Deadline deadline = Connection.deadline(timeout);
         try {
-            return Written.as(Retries.within(
-                    timeout, Requests::isTurnedAway, left -> request.send(connected(what, deadline), deadline)));
+            return Retries.within(
+                    timeout, Requests::isTurnedAway, left -> request.send(connected(what, deadline), deadline));
         } catch (CompletionException e) {
             if (Requests.isRefused(e)) {
-                return Written.REFUSED;
+                return ifRefused;
             }
             mayBeBehind.set(true);
             throw Requests.ofWrite(what, e);
         }
     }
 
-    private Version create(ZooKeeper zk, String path, byte[] data, Deadline deadline) throws InterruptedException {
+    @Override
+    public boolean canCreate(String key) {
+        return true;
+    }
+
+    /** Nobody deletes the znode of the cleanup, so its data version needs no guard. */
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout)
+            throws InterruptedException {
+        byte[] json = RecordCodec.encode(record);
+        String path = layout.pathOf(key);
+        String cleanupPath = layout.pathOf(LeaseAdmin.CLEANUP);
+        Op unchanged = Op.check(cleanupPath, condition(cleanupPath, ZnodeVersion.of(cleanup)));
+        return write(key, timeout, (zk, deadline) -> {
+            try {
+                return written(create(zk, path, json, List.of(unchanged), deadline));
+            } catch (CompletionException e) {
+                if (!Requests.isRefused(e)) {
+                    throw e;
+                }
+                return refusedFor(zk, Requests.isAbout(cleanupPath, e) ? LeaseAdmin.CLEANUP : key, deadline);
+            }
+        });
+    }
+
+    /** The refused transaction has brought the server up to date, so this read needs no other one before it. */
+    private Written refusedFor(ZooKeeper zk, String key, Deadline deadline) throws InterruptedException {
         try {
-            return ZnodeVersion.of(deadline.await(Requests.create(zk, path, data, acl)), "");
+            return new Written(Optional.empty(), deadline.await(read(zk, key)));
         } catch (CompletionException e) {
-            if (!Requests.is(Code.NONODE, e)) {
+            return Written.REFUSED; // the caller reads the record, and meets the error
+        }
+    }
+
+    private ZnodeVersion create(ZooKeeper zk, String path, byte[] json, List<Op> conditions, Deadline deadline)
+            throws InterruptedException {
+        String guard = forgetsKeys ? Guards.newId() : guards.ofBucket(path);
+        Stat created;
+        try {
+            created = deadline.await(create(zk, path, guard, json, conditions));
+        } catch (CompletionException e) {
+            if (!Requests.is(Code.NONODE, e) || !Requests.isAbout(path, e)) {
                 throw e;
             }
             createParents(zk, path, deadline); // which somebody has deleted
-            return ZnodeVersion.of(deadline.await(Requests.create(zk, path, data, acl)), "");
+            created = deadline.await(create(zk, path, guard, json, conditions));
         }
+        return ZnodeVersion.of(created, guard, "");
+    }
+
+    private CompletableFuture<Stat> create(ZooKeeper zk, String path, String guard, byte[] json, List<Op> conditions) {
+        if (conditions.isEmpty() && !Guards.isId(guard)) {
+            return Requests.create(zk, path, json, acl);
+        }
+        List<Op> operations = new ArrayList<>(List.of(Op.create(path, new byte[0], acl, CreateMode.PERSISTENT)));
+        operations.addAll(conditions);
+        if (Guards.isId(guard)) {
+            operations.add(Op.create(path + "/" + guard, new byte[0], acl, CreateMode.PERSISTENT));
+        }
+        // within a transaction, older servers tell the zxid only of a setData
+        operations.add(Op.setData(path, Guards.dataOf(guard, json), ANY));
+        return Requests.all(zk, operations)
+                .thenApply(results -> ((SetDataResult) results.get(results.size() - 1)).getStat());
     }
 
     /**
      * Writes the record, takes over the waiters that the writer has seen beside it, and tells the waiter that it grants the key to, in one
      * transaction.
      */
-    private Version replace(
-            ZooKeeper zk, String path, Version expected, byte[] data, String nextMailbox, Deadline deadline)
+    private ZnodeVersion replace(
+            ZooKeeper zk, String path, ZnodeVersion seen, byte[] json, String nextMailbox, Deadline deadline)
             throws InterruptedException {
-        ZnodeVersion seen = ZnodeVersion.of(expected);
-        if (seen.dataVersion() == ANY) {
-            throw new UnsafeBackendException(
-                    "znode " + path, "data version -1, which no write can be conditional on", "any other");
+        int dataVersion = condition(path, seen);
+        if (seen.hasUnseenWaiters()) {
+            throw Requests.refusal(path);
         }
-        if (expected.note().equals(UNSEEN)) {
-            throw new CompletionException(Requests.failure(Code.BADVERSION.intValue(), path));
-        }
-        List<Op> operations = new ArrayList<>();
-        for (String child : besides(expected)) {
+        byte[] data = Guards.dataOf(seen.guard(), json);
+        List<Op> operations = new ArrayList<>(List.of(Guards.check(path, seen.guard())));
+        for (String child : seen.waiterNames()) {
             operations.add(Op.delete(path + "/" + child, ANY));
         }
-        operations.add(Op.setData(path, data, seen.dataVersion()));
-        if (seen.dataVersion() == BEFORE_ANY) { // else the next write would have to expect the version that means "any"
+        operations.add(Op.setData(path, data, dataVersion));
+        if (dataVersion == BEFORE_ANY) { // else the next write would have to expect the version that means "any"
             operations.add(Op.setData(path, data, ANY));
         }
-        Stat written = nextMailbox.isEmpty() && operations.size() == 1
-                ? deadline.await(Requests.write(zk, path, data, seen.dataVersion()))
-                : commit(zk, operations, nextMailbox, deadline);
+        Stat written = commit(zk, operations, nextMailbox, deadline);
         if (written.getCzxid() > seen.transaction()) {
             throw new UnsafeBackendException(
                     "znode " + path,
                     "deleted and created anew by somebody, so that a write for the deleted one replaced its data",
                     "records that nobody deletes; raise the term");
         }
-        return ZnodeVersion.of(written, written.getNumChildren() > 0 ? UNSEEN : "");
+        boolean hasWaiters = written.getNumChildren() > Guards.children(seen.guard());
+        return ZnodeVersion.of(written, seen.guard(), hasWaiters ? ZnodeVersion.UNSEEN : "");
+    }
+
+    private static int condition(String path, ZnodeVersion seen) {
+        if (seen.dataVersion() == ANY) {
+            throw new UnsafeBackendException(
+                    "znode " + path, "data version -1, which no write can be conditional on", "any other");
+        }
+        return seen.dataVersion();
     }
 
     /** If the mailbox is not there, the record is written without it. The waiter finds out by itself. */
@@ -226,10 +271,6 @@ final class ZooKeeperRecordStore implements RecordStore {
         return ((SetDataResult) results.get(operations.size() - 1)).getStat();
     }
 
-    private static List<String> besides(Version version) {
-        return version.note().isEmpty() ? List.of() : List.of(version.note().split("/", -1));
-    }
-
     /**
      * Adds the last waiter of a record beside it, if the record itself has other waiters: then no release can free the key without a look at
      * the children. The condition on the record's version refuses a request that comes after its waiter has left.
@@ -239,25 +280,27 @@ final class ZooKeeperRecordStore implements RecordStore {
             throws InterruptedException {
         List<Waiter> queue = record.queue();
         if (!NewZnodes.allowsChildren(acl)
-                || queue.size() - 1 <= besides(expected).size()) {
+                || expected.equals(Version.ABSENT)
+                || queue.size() - 1 <= ZnodeVersion.of(expected).waiterNames().size()) {
             return compareAndSet(key, expected, record, timeout);
         }
         String path = layout.pathOf(key);
-        List<Op> operations = List.of(
-                Op.check(path, ZnodeVersion.of(expected).dataVersion()),
-                Op.create(
-                        path + "/" + nameOf(key, record.term(), queue.get(queue.size() - 1)),
-                        new byte[0],
-                        acl,
-                        CreateMode.PERSISTENT_SEQUENTIAL));
-        return write(key, timeout, (zk, deadline) -> {
-            String child =
-                    ((CreateResult) deadline.await(Requests.all(zk, operations)).get(1)).getPath();
-            String note = expected.note().equals(UNSEEN)
-                    ? UNSEEN
-                    : expected.note() + (expected.note().isEmpty() ? "" : "/") + child.substring(path.length() + 1);
-            return new Version(expected.text(), note);
-        });
+        Op join = Op.create(
+                path + "/" + nameOf(key, record.term(), queue.get(queue.size() - 1)),
+                new byte[0],
+                acl,
+                CreateMode.PERSISTENT_SEQUENTIAL);
+        return write(
+                key,
+                timeout,
+                (zk, deadline) -> guards.send(zk, path, ZnodeVersion.of(expected), deadline, seen -> {
+                    List<Op> operations =
+                            List.of(Guards.check(path, seen.guard()), Op.check(path, seen.dataVersion()), join);
+                    String child = ((CreateResult)
+                                    deadline.await(Requests.all(zk, operations)).get(2))
+                            .getPath();
+                    return written(seen.withWaiter(child.substring(child.lastIndexOf('/') + 1)));
+                }));
     }
 
     /** The name of a child is a record with only the term and the waiter, so that one request reads all waiters. */
@@ -273,9 +316,11 @@ final class ZooKeeperRecordStore implements RecordStore {
         return name.toString();
     }
 
-    private static Stored stored(String key, Read<byte[]> znode, List<String> children) {
-        LeaseRecord record = RecordCodec.decode(key, znode.content());
+    private static Stored stored(String key, Read<byte[]> znode, List<String> children, String ofBucket) {
+        LeaseRecord record = RecordCodec.decode(key, Guards.recordIn(znode.content()));
+        String guard = children.stream().filter(Guards::isId).findFirst().orElse(ofBucket);
         List<String> inOrder = children.stream()
+                .filter(name -> !name.equals(guard))
                 .sorted(Comparator.comparing(name -> name.substring(Math.max(0, name.length() - SEQUENCE_DIGITS))))
                 .toList();
         for (String name : inOrder) {
@@ -283,7 +328,40 @@ final class ZooKeeperRecordStore implements RecordStore {
                     .getBytes(StandardCharsets.UTF_8);
             record = LeaseRules.withJoined(record, RecordCodec.decode(key, json));
         }
-        return new Stored(record, ZnodeVersion.of(znode.stat(), String.join("/", inOrder)));
+        return new Stored(
+                record,
+                ZnodeVersion.of(znode.stat(), guard, String.join("/", inOrder)).toVersion());
+    }
+
+    @Override
+    public boolean delete(String key, Version expected, Duration timeout) throws InterruptedException {
+        requireForgetting();
+        return !expected.equals(Version.ABSENT)
+                && change(
+                        "deleting '" + key + "'",
+                        timeout,
+                        false,
+                        (zk, deadline) -> new Deletions(zk, guards, deadline)
+                                .delete(layout.pathOf(key), ZnodeVersion.of(expected)));
+    }
+
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws InterruptedException {
+        requireForgetting();
+        Map<String, ZnodeVersion> znodes = expected.entrySet().stream()
+                .filter(record -> !record.getValue().equals(Version.ABSENT))
+                .collect(Collectors.toMap(
+                        record -> layout.pathOf(record.getKey()), record -> ZnodeVersion.of(record.getValue())));
+        change("deleting " + znodes.size() + " records", timeout, false, (zk, deadline) -> {
+            new Deletions(zk, guards, deadline).deleteAll(znodes);
+            return true;
+        });
+    }
+
+    private void requireForgetting() {
+        if (!forgetsKeys) {
+            throw new UnsupportedOperationException("this client may not delete records in " + layout.root());
+        }
     }
 
     @Override
@@ -294,18 +372,21 @@ final class ZooKeeperRecordStore implements RecordStore {
     /** Reads a znode and its children. Whoever waits for the key asks for both at once. */
     private CompletableFuture<Optional<Stored>> read(ZooKeeper zk, String key) {
         String path = layout.pathOf(key);
+        String ofBucket = guards.ofBucket(path);
         CompletableFuture<Read<byte[]>> record = Requests.data(zk, path);
         Optional<CompletableFuture<Read<List<String>>>> early =
                 waiting.containsKey(key) ? Optional.of(Requests.children(zk, path)) : Optional.empty();
         CompletableFuture<Optional<Stored>> stored = record.thenCompose(znode -> {
-            if (znode.stat().getNumChildren() == 0) {
-                return CompletableFuture.completedFuture(Optional.of(stored(key, znode, List.of())));
+            List<String> id = Guards.idIn(znode.content()).stream().toList();
+            if (znode.stat().getNumChildren() == id.size()) {
+                return CompletableFuture.completedFuture(Optional.of(stored(key, znode, id, ofBucket)));
             }
             return early.orElseGet(() -> Requests.children(zk, path))
-                    .thenCompose(children -> children.stat().getMzxid()
-                                    == znode.stat().getMzxid() // else somebody wrote between the two
-                            ? CompletableFuture.completedFuture(Optional.of(stored(key, znode, children.content())))
-                            : read(zk, key));
+                    .thenCompose(children ->
+                            children.stat().getMzxid() == znode.stat().getMzxid() // else somebody wrote between the two
+                                    ? CompletableFuture.completedFuture(
+                                            Optional.of(stored(key, znode, children.content(), ofBucket)))
+                                    : read(zk, key));
         });
         return orIf(Code.NONODE, Optional.empty(), stored);
     }
@@ -498,11 +579,13 @@ final class ZooKeeperRecordStore implements RecordStore {
      * not tell the version of a server, so the one feature that older servers lack is tried. After a passing error, everything is done
      * again, which does no harm.
      *
+     * @param startsForgetting whether the operator says that no client of the first release is left. The namespace keeps that
      * @return what the servers do not give, each with the reason
      */
-    Map<Capability, String> prepare(Duration timeout) throws InterruptedException {
+    Map<Capability, String> prepare(boolean startsForgetting, Duration timeout) throws InterruptedException {
         String what = "opening " + layout.root();
         Deadline deadline = Connection.deadline(timeout);
+        marker = startsForgetting ? Layout.FORGETTING_MARKER : Layout.MARKER;
         connection.awaitFirst(what, deadline);
         try {
             return Retries.within(
@@ -530,7 +613,27 @@ final class ZooKeeperRecordStore implements RecordStore {
         if (!isEnsemble) {
             missing.put(Capability.SURVIVES_FAILOVER, "the server stands alone: it is no member of an ensemble");
         }
+        Optional<String> obstacle = obstacleToForgetting(zk, deadline);
+        obstacle.ifPresent(reason -> missing.put(Capability.FORGETS_KEYS, reason));
+        forgetsKeys = obstacle.isEmpty();
         return missing;
+    }
+
+    private Optional<String> obstacleToForgetting(ZooKeeper zk, Deadline deadline) throws InterruptedException {
+        if (!Arrays.equals(marker, Layout.FORGETTING_MARKER)) {
+            return Optional.of("clients of the first release may use " + layout.root()
+                    + " and would repeat the tokens of a forgotten key; set forget-keys=on when none is left");
+        }
+        try {
+            new Deletions(zk, guards, deadline).probe(layout.buckets().get(0), acl);
+            return Optional.empty();
+        } catch (CompletionException e) {
+            if (deadline.isOver() || Requests.isPassing(e)) {
+                throw e;
+            }
+            return Optional.of(String.valueOf(
+                    Requests.ofRead("creating and deleting a znode", e).getMessage()));
+        }
     }
 
     private CompletableFuture<List<ACL>> aclWithin(ZooKeeper zk, String path) {
@@ -542,35 +645,41 @@ final class ZooKeeperRecordStore implements RecordStore {
     /** A root that is there must be ours. One that is missing is made with all its buckets in one transaction. */
     private void prepareRoot(ZooKeeper zk, Deadline deadline) throws InterruptedException {
         String root = layout.root();
-        Op mark;
+        List<Op> operations = new ArrayList<>();
+        boolean hasBuckets = false;
         try {
             Read<byte[]> found = deadline.await(Requests.data(zk, root));
-            if (Arrays.equals(found.content(), Layout.MARKER)) {
+            if (Arrays.equals(found.content(), marker) || Arrays.equals(found.content(), Layout.FORGETTING_MARKER)) {
+                marker = found.content();
                 return;
             }
-            if (found.content().length > 0 || found.stat().getNumChildren() > 0) {
+            hasBuckets = Arrays.equals(found.content(), Layout.MARKER);
+            if (!hasBuckets && (found.content().length > 0 || found.stat().getNumChildren() > 0)) {
                 throw new UnsafeBackendException(
                         "znode " + root,
                         "data or children of another application",
                         "no znode, an empty one, or another namespace");
             }
             acl = deadline.await(aclWithin(zk, root));
-            mark = Op.setData(root, Layout.MARKER, found.stat().getVersion());
+            operations.add(Op.setData(root, marker, found.stat().getVersion()));
         } catch (CompletionException e) {
             if (!Requests.is(Code.NONODE, e)) {
                 throw e;
             }
             createParents(zk, root, deadline);
-            mark = Op.create(root, Layout.MARKER, acl, CreateMode.PERSISTENT);
+            operations.add(Op.create(root, marker, acl, CreateMode.PERSISTENT));
         }
-        List<Op> operations = new ArrayList<>(List.of(mark));
-        layout.buckets().forEach(bucket -> operations.add(Op.create(bucket, new byte[0], acl, CreateMode.PERSISTENT)));
+        if (!hasBuckets) {
+            layout.buckets()
+                    .forEach(bucket -> operations.add(Op.create(bucket, new byte[0], acl, CreateMode.PERSISTENT)));
+        }
         try {
             deadline.await(Requests.all(zk, operations));
         } catch (CompletionException e) {
-            if (!Requests.isRefused(e)) { // else another process was first
+            if (!Requests.is(Code.NODEEXISTS, e) && !Requests.is(Code.BADVERSION, e)) {
                 throw e;
             }
+            prepareRoot(zk, deadline); // another process was first, perhaps with the other marker
         }
     }
 
@@ -590,7 +699,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     }
 
     private CompletableFuture<Stat> createUnlessThere(ZooKeeper zk, String path) {
-        byte[] data = path.equals(layout.root()) ? Layout.MARKER : new byte[0];
+        byte[] data = path.equals(layout.root()) ? marker : new byte[0];
         return orIf(Code.NODEEXISTS, new Stat(), Requests.create(zk, path, data, acl));
     }
 

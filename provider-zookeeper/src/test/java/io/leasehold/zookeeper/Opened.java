@@ -68,14 +68,20 @@ final class Opened {
     static ZooKeeperRecordStore store(String uri) {
         ProviderSettings settings = ProviderSettings.parse(uri);
         return store(
-                Connection.owned(ZooKeeperProviderFactory.client(settings)), ZooKeeperProviderFactory.layout(settings));
+                Connection.owned(ZooKeeperProviderFactory.client(settings)),
+                ZooKeeperProviderFactory.layout(settings),
+                ZooKeeperProviderFactory.startsForgetting(settings));
     }
 
     static ZooKeeperRecordStore store(Connection connection, Layout layout) {
+        return store(connection, layout, false);
+    }
+
+    private static ZooKeeperRecordStore store(Connection connection, Layout layout, boolean startsForgetting) {
         ZooKeeperRecordStore store = new ZooKeeperRecordStore(
                 connection, layout, NewZnodes.with(org.apache.zookeeper.ZooDefs.Ids.OPEN_ACL_UNSAFE));
         try {
-            store.prepare(SOON);
+            store.prepare(startsForgetting, SOON);
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.tck.TestRecords;
-import io.leasehold.zookeeper.ZooKeeperRecordStore.ZnodeVersion;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -114,7 +114,8 @@ class StartUpTest {
             ChosenMessage lost = proxy.drop(FaultProxy.Direction.TO_SERVER, question);
             try (WriteLeaseProvider provider = Opened.provider(Opened.calmUri(proxy.address(), namespace))) {
                 assertThat(lost.await(Duration.ZERO)).isTrue();
-                assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_FAILOVER);
+                assertThat(provider.traits().withdrawn())
+                        .containsOnlyKeys(Capability.SURVIVES_FAILOVER, Capability.FORGETS_KEYS);
             }
         }
     }
@@ -122,7 +123,8 @@ class StartUpTest {
     @Test
     void aServerThatStandsAloneWithdrawsFailover() {
         try (WriteLeaseProvider provider = Opened.provider(HOST + "?namespace=" + namespace)) {
-            assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_FAILOVER);
+            assertThat(provider.traits().withdrawn())
+                    .containsOnlyKeys(Capability.SURVIVES_FAILOVER, Capability.FORGETS_KEYS);
             assertThat(provider.traits().capabilities())
                     .contains(Capability.PUSH_WATCH, Capability.SURVIVES_POWER_LOSS, Capability.BATCHED_HEARTBEATS);
         }

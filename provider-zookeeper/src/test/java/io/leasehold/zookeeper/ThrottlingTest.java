@@ -11,9 +11,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.zookeeper.AsyncCallback.DataCallback;
-import org.apache.zookeeper.AsyncCallback.StatCallback;
+import org.apache.zookeeper.AsyncCallback.MultiCallback;
 import org.apache.zookeeper.AsyncCallback.VoidCallback;
 import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 
@@ -45,11 +46,11 @@ class ThrottlingTest {
         }
 
         @Override
-        public void setData(String path, byte[] data, int version, StatCallback answer, Object context) {
-            if (throttles("setData")) {
-                answer.processResult(Code.THROTTLEDOP.intValue(), path, context, null);
+        public void multi(Iterable<Op> operations, MultiCallback answer, Object context) {
+            if (throttles("multi")) {
+                answer.processResult(Code.THROTTLEDOP.intValue(), null, context, null);
             } else {
-                super.setData(path, data, version, answer, context);
+                super.multi(operations, answer, context);
             }
         }
 
@@ -72,7 +73,7 @@ class ThrottlingTest {
             Version created = store.compareAndSet("k", Version.ABSENT, record, Opened.SOON)
                     .version()
                     .orElseThrow();
-            throttled.addAll(List.of("setData", "setData", "getData"));
+            throttled.addAll(List.of("multi", "multi", "getData"));
             Version written = store.compareAndSet("k", created, record, Opened.SOON)
                     .version()
                     .orElseThrow();

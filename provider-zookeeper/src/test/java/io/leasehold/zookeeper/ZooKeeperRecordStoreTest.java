@@ -20,7 +20,6 @@ import io.leasehold.tck.ChosenMessage;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.FaultProxy.Direction;
 import io.leasehold.tck.TestRecords;
-import io.leasehold.zookeeper.ZooKeeperRecordStore.ZnodeVersion;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -163,7 +162,7 @@ class ZooKeeperRecordStoreTest {
     @Test
     void aWriteWhoseConnectionBreaksIsUnknownAndNeverRepeated() throws InterruptedException {
         Version first = write(Version.ABSENT, "1");
-        ChosenMessage dropped = proxy.drop(Direction.TO_SERVER, Wire.isRequest(OpCode.setData));
+        ChosenMessage dropped = proxy.drop(Direction.TO_SERVER, Wire.isRequest(OpCode.multi));
         Wire wire = Wire.countingAt(proxy);
         assertThatThrownBy(() -> store.compareAndSet(KEY, first, record("2"), T))
                 .isInstanceOf(LeaseOutcomeUnknownException.class);

@@ -112,7 +112,8 @@ class ZooKeeperRightsTest {
         return LeaseClient.builder()
                 .provider(ZooKeeperLeases.using(zk)
                         .namespace(path.substring(1) + "/leases")
-                        .acl(acl))
+                        .acl(acl)
+                        .forgetKeys())
                 .shareHeartbeatsFrom(1)
                 .open();
     }
@@ -146,8 +147,21 @@ class ZooKeeperRightsTest {
         for (String key : List.of("shared", "imported")) { // an import raises the term of each key
             assertThat(other.admin().publishTerm(key, 2, LONG).term()).isEqualTo(2);
         }
-        assertThatThrownBy(() -> other.admin().forget("", Duration.ZERO, LONG))
-                .isInstanceOf(UnsupportedOperationException.class);
+        leases.acquire(LeaseSpec.of("once").ttl(Duration.ofMillis(500)), LONG).release();
+        await().atMost(LONG)
+                .until(() -> other.admin().forget("once", Duration.ZERO, LONG).keys() == 1);
+    }
+
+    @Test
+    void r14_2_aUserWhoMayNotDeleteKeepsLeasesAndForgetsNothing() throws Exception {
+        int rights = rightsOfTheReadme() & ~Perms.DELETE;
+        grant(path, rights, "app");
+        try (ZooKeeper zk = Opened.admin(SERVER);
+                LeaseClient leases = over(zk, List.of(new ACL(rights, Ids.AUTH_IDS)))) {
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS))
+                    .contains("deleting a znode", "a right is missing");
+            leases.tryAcquire("job").orElseThrow().release();
+        }
     }
 
     @Test
