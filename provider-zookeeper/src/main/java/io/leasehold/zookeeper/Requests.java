@@ -16,6 +16,8 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.OpResult.ErrorResult;
+import org.apache.zookeeper.OpResult.GetChildrenResult;
+import org.apache.zookeeper.OpResult.GetDataResult;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.WatcherType;
 import org.apache.zookeeper.ZooKeeper;
@@ -94,6 +96,17 @@ final class Requests {
                 path, false, (code, p, ctx, names, stat) -> answer.give(code, p, new Read<>(names, stat)), (Object)
                         null);
         return answer;
+    }
+
+    /** The data of a znode and the names of its children. */
+    record Znode(Read<byte[]> data, List<String> children) {}
+
+    /** Reads both with one request, which needs ZooKeeper 3.6. */
+    static CompletableFuture<Znode> dataAndChildren(ZooKeeper zk, String path) {
+        return all(zk, List.of(Op.getData(path), Op.getChildren(path))).thenApply(results -> {
+            GetDataResult data = (GetDataResult) results.get(0);
+            return new Znode(read(data.getData(), data.getStat()), ((GetChildrenResult) results.get(1)).getChildren());
+        });
     }
 
     /** A znode that the client may not read is there. */

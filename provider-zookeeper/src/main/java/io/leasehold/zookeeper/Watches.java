@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
@@ -36,13 +35,38 @@ final class Watches {
         this.connection = connection;
     }
 
-    Watch add(String path, Runnable mayHaveChanged) {
-        AtomicBoolean hasEnded = new AtomicBoolean();
-        Runnable hint = () -> {
-            if (!hasEnded.get()) {
+    /** Is told of a znode until its watch ends. */
+    private static final class Hint implements Runnable {
+        private final Runnable mayHaveChanged;
+        private final Runnable wasWritten;
+        private volatile boolean hasEnded;
+
+        private Hint(Runnable mayHaveChanged, Runnable wasWritten) {
+            this.mayHaveChanged = mayHaveChanged;
+            this.wasWritten = wasWritten;
+        }
+
+        @Override
+        public void run() {
+            if (!hasEnded) {
                 mayHaveChanged.run();
             }
-        };
+        }
+
+        private void written() {
+            if (!hasEnded) {
+                wasWritten.run();
+            }
+        }
+    }
+
+    Watch add(String path, Runnable mayHaveChanged) {
+        return add(path, mayHaveChanged, mayHaveChanged);
+    }
+
+    /** Calls {@code wasWritten} instead of the hint if the server of this connection reports a write, and so has applied it. */
+    Watch add(String path, Runnable mayHaveChanged, Runnable wasWritten) {
+        Hint hint = new Hint(mayHaveChanged, wasWritten);
         boolean isFirst;
         synchronized (this) {
             ZnodeWatch watch = watches.computeIfAbsent(path, ZnodeWatch::new);
@@ -60,12 +84,16 @@ final class Watches {
             hint.run(); // the watch is set already
         }
         return () -> {
-            hasEnded.set(true);
+            hint.hasEnded = true;
             remove(path, hint);
         };
     }
 
-    private synchronized void remove(String path, Runnable hint) {
+    synchronized boolean has(String path) {
+        return watches.containsKey(path);
+    }
+
+    private synchronized void remove(String path, Hint hint) {
         ZnodeWatch watch = watches.get(path);
         if (watch != null && watch.hints.remove(hint) && watch.hints.isEmpty()) {
             watches.remove(path);
@@ -92,7 +120,7 @@ final class Watches {
 
     private final class ZnodeWatch implements Watcher {
         private final String path;
-        private final List<Runnable> hints = new CopyOnWriteArrayList<>();
+        private final List<Hint> hints = new CopyOnWriteArrayList<>();
 
         /** The client that the watch is set on, or is being set on. Guarded by the monitor of all watches, as are the methods that use it. */
         private @Nullable ZooKeeper setOn;
@@ -136,6 +164,7 @@ final class Watches {
                         hints.forEach(Runnable::run);
                     }
                 }
+                case NodeDataChanged -> hints.forEach(Hint::written);
                 case NodeChildrenChanged -> {} // a waiter has joined beside the record
                 case DataWatchRemoved, ChildWatchRemoved, PersistentWatchRemoved -> {
                     lost(setOn); // by us, or by another user of the same client

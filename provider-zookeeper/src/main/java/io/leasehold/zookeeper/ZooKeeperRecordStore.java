@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +94,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     private volatile long syncedSession;
     private volatile byte[] marker = Layout.MARKER;
     private volatile boolean forgetsKeys;
+    private volatile boolean allowsChildren;
 
     /** Closes the connection when it is closed. {@link #prepare} comes first. */
     ZooKeeperRecordStore(Connection connection, Layout layout, NewZnodes newZnodes) {
@@ -279,7 +281,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     public Written join(String key, Version expected, LeaseRecord record, Duration timeout)
             throws InterruptedException {
         List<Waiter> queue = record.queue();
-        if (!NewZnodes.allowsChildren(acl)
+        if (!allowsChildren
                 || expected.equals(Version.ABSENT)
                 || queue.size() - 1 <= ZnodeVersion.of(expected).waiterNames().size()) {
             return compareAndSet(key, expected, record, timeout);
@@ -309,10 +311,16 @@ final class ZooKeeperRecordStore implements RecordStore {
                 .term(term)
                 .queue(List.of(waiter))
                 .build();
-        StringBuilder name = new StringBuilder();
-        new String(RecordCodec.encode(joined), StandardCharsets.UTF_8)
-                .chars()
-                .forEach(c -> name.append(c == '/' || c > '~' ? "\\u%04x".formatted(c) : (char) c));
+        String json = new String(RecordCodec.encode(joined), StandardCharsets.UTF_8);
+        StringBuilder name = new StringBuilder(json.length());
+        for (int i = 0; i < json.length(); i++) {
+            char c = json.charAt(i);
+            if (c == '/' || c > '~') {
+                name.append("\\u").append(HexFormat.of().toHexDigits(c));
+            } else {
+                name.append(c);
+            }
+        }
         return name.toString();
     }
 
@@ -546,7 +554,9 @@ final class ZooKeeperRecordStore implements RecordStore {
 
     private void openMailbox() {
         Watch opened = watches.add(
-                mailboxPath(mailbox), () -> waiting.values().forEach(all -> all.forEach(Changes::mayHaveChanged)));
+                mailboxPath(mailbox),
+                () -> waiting.values().forEach(ZooKeeperRecordStore::hint),
+                () -> waiting.forEach(this::push));
         try {
             Future<?> unused = createUnlessThere(connection.current(), mailboxPath(mailbox))
                     .whenComplete((made, failure) -> {
@@ -556,6 +566,36 @@ final class ZooKeeperRecordStore implements RecordStore {
                     });
         } catch (LeaseUnavailableException e) {
             closeMailbox(opened);
+        }
+    }
+
+    private static void hint(List<Changes> waiters) {
+        waiters.forEach(Changes::mayHaveChanged);
+    }
+
+    /**
+     * Reads the record for its waiters, so that their threads wake only for a turn. The server has applied the release that it reports, so the read
+     * need not wait for a quorum.
+     */
+    private void push(String key, List<Changes> waiters) {
+        String path = layout.pathOf(key);
+        if (watches.has(path)) {
+            hint(waiters); // that watch has woken them, and they read the record themselves
+            return;
+        }
+        String ofBucket = guards.ofBucket(path);
+        try {
+            Future<?> unused = Requests.dataAndChildren(connection.current(), path)
+                    .whenComplete((znode, failure) -> {
+                        if (failure == null) {
+                            waiters.forEach(waiter ->
+                                    waiter.wrote(() -> stored(key, znode.data(), znode.children(), ofBucket)));
+                        } else {
+                            hint(waiters);
+                        }
+                    });
+        } catch (LeaseUnavailableException e) {
+            hint(waiters);
         }
     }
 
@@ -609,6 +649,7 @@ final class ZooKeeperRecordStore implements RecordStore {
                     Capability.PUSH_WATCH, "the server is older than ZooKeeper 3.6, which has no persistent watches");
         }
         acl = deadline.await(ofBucket);
+        allowsChildren = NewZnodes.allowsChildren(acl);
         isEnsemble = isEnsemble(configuration, deadline);
         if (!isEnsemble) {
             missing.put(Capability.SURVIVES_FAILOVER, "the server stands alone: it is no member of an ensemble");

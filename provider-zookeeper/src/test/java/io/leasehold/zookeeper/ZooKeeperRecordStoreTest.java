@@ -13,6 +13,7 @@ import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
+import io.leasehold.recordstore.RecordStore.Changes;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
@@ -25,6 +26,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -251,6 +254,37 @@ class ZooKeeperRecordStoreTest {
         assertThat(children()).isZero();
         assertThat(store.read(KEY, T).orElseThrow().record()).isEqualTo(record("3", 2));
         assertThat(store.join(KEY, one, record("1", 1, 3), T)).isEqualTo(Written.REFUSED);
+    }
+
+    @Test
+    void aLetterBringsTheRecordWithItsWaitersInOneRequest() throws Exception {
+        Version one = store.compareAndSet(KEY, Version.ABSENT, record("1", 1), T)
+                .version()
+                .orElseThrow();
+        assertThat(store.join(KEY, one, record("1", 1, 2), T).version()).contains(one);
+        CompletableFuture<Callable<Stored>> pushed = new CompletableFuture<>();
+        Changes waiter = new Changes() {
+            @Override
+            public void mayHaveChanged() {}
+
+            @Override
+            public void wrote(Callable<Stored> now) {
+                pushed.complete(now);
+            }
+        };
+        try (Watch watch = store.watchMailbox(KEY, waiter)) {
+            Stored stored = store.read(KEY, T).orElseThrow(); // is answered after the mailbox was made
+            Wire wire = Wire.countingAt(proxy);
+            admin.setData(layout.root() + "/mail-" + store.mailbox(), new byte[0], -1);
+            assertThat(pushed).succeedsWithin(T);
+            Stored told = pushed.get().call();
+            assertThat(told).isEqualTo(stored);
+            assertThat(wire.total()).isEqualTo(1);
+            assertThat(store.compareAndSet(KEY, told.version(), record("2", 2), T)
+                            .version())
+                    .isPresent();
+            assertThat(children()).isZero();
+        }
     }
 
     @Test
