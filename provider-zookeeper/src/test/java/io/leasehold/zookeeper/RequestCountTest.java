@@ -65,9 +65,11 @@ class RequestCountTest {
     }
 
     @Test
-    void aLeaseFromItsFirstGrantToItsSecondCostsSevenRequests() throws InterruptedException {
+    void aLeaseFromItsFirstGrantToItsSecondCostsFiveRequests() throws InterruptedException {
+        acquire("the first of the namespace", 0);
+        requireSent(2, 2); // it and the record of the cleanup are read and created
         LeaseGuard first = acquire(KEY, 0);
-        requireSent(1, 2); // the record, and the lowest term
+        requireSent(1, 0);
         assertThat(provider.heartbeat(new Heartbeat(first, 1), T)).isInstanceOf(HeartbeatResult.StillHeld.class);
         requireSent(1, 0);
         assertThat(provider.heartbeat(new Heartbeat(first, 1), T)).isInstanceOf(HeartbeatResult.StillHeld.class);
@@ -77,6 +79,18 @@ class RequestCountTest {
         requireSent(1, 0);
         acquire(KEY, 1);
         requireSent(1, 0);
+    }
+
+    @Test
+    void aNewKeyCostsTwoWithItsReleaseAlsoWhereKeysAreForgotten() throws InterruptedException {
+        try (WriteLeaseProvider forgetting =
+                Opened.provider(Opened.calmUri(proxy.address(), namespace) + "&forget-keys=on")) {
+            acquire(forgetting, "the first of the namespace", 0);
+            wire.reset();
+            forgetting.release(
+                    new ReleaseRequest(KEY, acquire(forgetting, KEY, 0).leaseId(), Optional.empty()), T);
+            requireSent(2, 0);
+        }
     }
 
     @Test
