@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
@@ -42,7 +43,7 @@ record Deletions(ZooKeeper zk, Guards guards, Deadline deadline) {
                     version -> deadline.await(Requests.all(zk, operations(path, version))));
             return true;
         } catch (CompletionException e) {
-            if (Requests.isRefused(e)) {
+            if (isRefused(e)) {
                 return false;
             }
             throw e;
@@ -76,11 +77,15 @@ record Deletions(ZooKeeper zk, Guards guards, Deadline deadline) {
     /** Completes with false if the transaction is refused. */
     private CompletableFuture<Boolean> send(List<Op> operations) {
         return Requests.all(zk, operations).handle((results, failure) -> {
-            if (failure != null && !Requests.isRefused(failure)) {
+            if (failure != null && !isRefused(failure)) {
                 throw new CompletionException(failure);
             }
             return failure == null;
         });
+    }
+
+    private static boolean isRefused(Throwable failure) {
+        return Requests.isRefused(failure) || Requests.is(Code.NOTEMPTY, failure);
     }
 
     private static List<Op> operations(String path, ZnodeVersion version) {

@@ -50,7 +50,7 @@ final class Requests {
             Code.THROTTLEDOP);
 
     /** The server answers so if the znode was not as the write expected it. */
-    private static final Set<Code> REFUSED = EnumSet.of(Code.BADVERSION, Code.NONODE, Code.NODEEXISTS, Code.NOTEMPTY);
+    private static final Set<Code> REFUSED = EnumSet.of(Code.BADVERSION, Code.NONODE, Code.NODEEXISTS);
 
     private static final Set<Code> OF_CONNECTION =
             EnumSet.of(Code.CONNECTIONLOSS, Code.SESSIONEXPIRED, Code.SESSIONMOVED);
