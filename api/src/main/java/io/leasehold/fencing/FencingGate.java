@@ -1,6 +1,7 @@
 package io.leasehold.fencing;
 
 import io.leasehold.Fence;
+import io.leasehold.LeaseClient;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * the write that depends on it: the gate has no reason yet to refuse it. Hence {@link #enter} and {@link #read}.
  *
  * <p><b>Keys.</b> One gate guards one resource, and never compares fences of different keys. So all writers of the
- * resource must lease the same key. Use several keys only for parts that are written independently.
+ * resource must lease the same key. Use several keys only for parts that are written independently. A gate takes any number of
+ * keys, and keeps an entry for each until you {@link #prune} it.
  *
  * <p><b>Locks.</b> The gate holds its lock while the write runs, so no other write of the key starts before it ends.
  * Take the locks that the write needs inside, and take several gates in one fixed order. A call from inside a write of
@@ -61,7 +63,30 @@ public interface FencingGate {
         write(fence, Executors.callable(() -> {}));
     }
 
-    /** A gate for a resource that lives as long as this object. It keeps one entry per key for ever. Keys do not wait for one another. */
+    /**
+     * Removes the entries of keys that the lease store has forgotten, so that a gate with one key per order stays small. Call it regularly, outside any
+     * write. Blocks while it reads the store's records with the prefix and all entries of the gate. Writers and other callers may go on meanwhile.
+     *
+     * <p><b>It never lets a late writer in</b>, whatever the store answers. The gate keeps the highest removed token as the <em>floor</em> of the prefix.
+     * A key without an entry passes only above the floor.
+     *
+     * <p><b>Rightful holders pass.</b> The store begins new and forgotten keys above the floor. Each key that it still has with a lower token keeps its
+     * entry, or gets one as if its last holder had entered. If the store never forgets keys, nothing is removed.
+     *
+     * <p>After an exception or a crash, the gate is safe and partly pruned: call it again.
+     *
+     * @param leases a client of the store that grants <em>all</em> keys with the prefix. With another store, the gate may refuse rightful holders for good
+     * @param prefix how the keys begin, such as {@code order/}; empty for all. Other keys are not affected. A gate takes 32 different prefixes
+     * @return how many entries were removed
+     * @throws UnsupportedOperationException if this gate cannot be pruned, which is the default
+     * @throws io.leasehold.LeaseUnavailableException if the store or the gate could not be asked
+     * @throws io.leasehold.InvalidLeaseRecordException if a record of the store or the gate's state cannot be read
+     */
+    default long prune(LeaseClient leases, String prefix) throws Exception {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot be pruned");
+    }
+
+    /** A gate for a resource that lives as long as this object. Keys do not wait for one another. */
     static FencingGate inMemory() {
         return new InMemoryFencingGate();
     }
@@ -71,8 +96,9 @@ public interface FencingGate {
      * closing. The state is on disk before the write runs, so neither a crash nor a loss of power lowers it. Writes of
      * all keys of one file wait for one another.
      *
-     * <p>The gate locks {@code FILE.lock} beside the file while it writes. No other program may open the lock file, and
-     * neither file may ever be deleted or copied back. The file system must be a local one. Windows cannot force the
+     * <p>The gate locks {@code FILE.lock} beside the file while it writes. From 1,025 keys on, it spreads them over small files in the directory
+     * {@code FILE.keys}, and a write replaces one of those. No other program may open the lock file, and
+     * none of these files may ever be deleted or copied back. The file system must be a local one. Windows cannot force the
      * name of a new file to the disk, so there a loss of power can take the gate back to an earlier state.
      *
      * <p>A process that dies frees the lock at once, even if a child process still does the write. Such a child must

@@ -1,6 +1,8 @@
 package io.leasehold.fencing;
 
 import io.leasehold.Fence;
+import io.leasehold.FencingToken;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,35 +11,38 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLockInterruptionException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forces the new state to the disk, and then its directory, before the write runs. A gate relies only on what it has
- * forced itself. So it writes a state again that it finds: another process may have died before its force, or the disk
- * may have reported a failure.
+ * Forces the new state to the disk, as a {@link GateTree}, before the write runs.
  *
  * <p>A lock on a file beside the state excludes all other processes. This file is never deleted. Closing <em>any</em>
  * descriptor of a file drops the POSIX locks that the process has on it. So within this JVM, threads open and close the
  * file only inside a monitor that all class loaders share: an interned string that names the file's inode. Interrupts
  * close a channel only while it is used, so they do no harm during the write.
  */
-final class FileFencingGate implements FencingGate {
+final class FileFencingGate implements FencingGate, Pruning.Entries {
 
-    private static final long MAX_BYTES = 4L << 20;
     private static final byte[] ESTABLISHED = {'1'};
+    private static final String ANY_KEY = "*";
     private static final String MONITOR_PREFIX = "io.leasehold.fencing:";
     private static final Object CREATION = (MONITOR_PREFIX + "creation").intern();
 
     private final Path file;
-    private final Path temporary;
     private final Path lockFile;
-    private final ReentrantLock waiting = new ReentrantLock();
-    private @Nullable GateState forced; // guarded by the monitor
+    private final ReentrantLock waiting = new ReentrantLock(true); // fair, or a pruner would keep writers out
+    private final GateTree tree; // guarded by the monitor
 
     /** Follows links once, here, so that all paths of one file lead to one lock. */
     FileFencingGate(Path path) {
@@ -46,7 +51,7 @@ final class FileFencingGate implements FencingGate {
         } catch (IOException e) {
             throw new IllegalArgumentException("gate file " + path + " is in no readable directory: " + e, e);
         }
-        this.temporary = file.resolveSibling(file.getFileName() + ".tmp");
+        this.tree = new GateTree(file);
         this.lockFile = file.resolveSibling(file.getFileName() + ".lock");
     }
 
@@ -69,16 +74,83 @@ final class FileFencingGate implements FencingGate {
 
     @Override
     public <T extends @Nullable Object> T write(Fence fence, Callable<T> write) throws Exception {
-        String monitor = monitor();
-        if (Thread.holdsLock(monitor)) {
+        if (Thread.holdsLock(monitor())) {
             throw GateCheck.reentered(fence);
         }
+        return locked(fence.key(), "the write of " + fence, root -> tree.admit(root, fence), write);
+    }
+
+    @Override
+    public void enter(Fence fence) throws Exception {
+        FencingGate.super.enter(fence);
+    }
+
+    @Override
+    public long prune(LeaseClient leases, String prefix) throws Exception {
+        if (Thread.holdsLock(monitor())) {
+            throw new IllegalStateException("a write of this gate runs in this thread; it cannot be pruned inside it");
+        }
+        return Pruning.run(this, leases, prefix);
+    }
+
+    @Override
+    public void forEach(Consumer<Fence> visitor) throws Exception {
+        long unused = replaceLeaves(leaf -> {
+            leaf.fences().values().forEach(visitor);
+            return leaf;
+        });
+    }
+
+    @Override
+    public void raiseFloor(String prefix, FencingToken floor) throws Exception {
+        prunePart(root -> tree.raiseFloor(root, prefix, floor));
+    }
+
+    @Override
+    public long removeIf(Predicate<Fence> isPruned) throws Exception {
+        return replaceLeaves(leaf -> leaf.without(isPruned));
+    }
+
+    /** Takes the lock for one node at a time, so that writers come in between. Returns how many entries have gone. */
+    private long replaceLeaves(UnaryOperator<GateState> change) throws Exception {
+        AtomicLong removed = new AtomicLong();
+        Deque<String> nodes = new ArrayDeque<>(List.of(GateTree.ROOT));
+        while (!nodes.isEmpty()) {
+            String name = nodes.pop();
+            prunePart(root -> {
+                GateState node = name.equals(GateTree.ROOT) ? root : tree.read(name, ANY_KEY);
+                if (node.isSplit()) {
+                    GateTree.childrenOf(name).forEach(nodes::push);
+                    return;
+                }
+                GateState rest = change.apply(node);
+                if (!rest.equals(node)) {
+                    tree.save(root, rest);
+                    removed.addAndGet(node.fences().size() - rest.fences().size());
+                }
+            });
+        }
+        return removed.get();
+    }
+
+    private void prunePart(Step step) throws Exception {
+        boolean unused = locked(ANY_KEY, "a step of the pruning", step, () -> true);
+    }
+
+    /** What is done to the files under the lock. */
+    private interface Step {
+        void on(GateState root) throws IOException;
+    }
+
+    private <T extends @Nullable Object> T locked(String key, String aim, Step step, Callable<T> then)
+            throws Exception {
+        String monitor = monitor();
         waiting.lockInterruptibly(); // why: a monitor cannot be waited for interruptibly
         try {
             synchronized (monitor) {
                 try (FileChannel lock = openLock()) {
-                    admit(fence, lock, monitor);
-                    return write.call();
+                    lockAndRun(lock, monitor, key, aim, step);
+                    return then.call();
                 }
             }
         } finally {
@@ -109,21 +181,17 @@ final class FileFencingGate implements FencingGate {
         }
     }
 
-    private void admit(Fence fence, FileChannel lock, String monitor) throws InterruptedException {
+    private void lockAndRun(FileChannel lock, String monitor, String key, String aim, Step step)
+            throws InterruptedException {
         try {
             lock.lock();
             if (!monitor().equals(monitor)) {
                 throw new LeaseUnavailableException(
                         "lock file " + lockFile + " was replaced meanwhile; it must never be deleted");
             }
-            GateState state = load(fence, lock);
-            GateCheck.require(fence, state.fences().get(fence.key()));
-            GateState next = state.raisedTo(fence);
-            if (!next.equals(forced)) {
-                replace(next);
-                forced = next;
-            }
-            if (lock.size() == 0) {
+            boolean isEstablished = lock.size() > 0; // says that the state was on disk once
+            step.on(tree.root(isEstablished, key));
+            if (!isEstablished && tree.hasForcedRoot()) {
                 lock.write(ByteBuffer.wrap(ESTABLISHED), 0);
             }
         } catch (FileLockInterruptionException | ClosedByInterruptException e) {
@@ -131,44 +199,7 @@ final class FileFencingGate implements FencingGate {
             throw new InterruptedException("interrupted before the write began; it was not run");
         } catch (IOException e) {
             throw new LeaseUnavailableException(
-                    "gate file " + file + " could not be locked, read or replaced; the write of " + fence
-                            + " was not run: " + e,
-                    e);
-        }
-    }
-
-    /** A lock file that is not empty says that the state was on disk once: it is missing then, not new. */
-    private GateState load(Fence fence, FileChannel lock) throws IOException {
-        GateState.Origin origin = new GateState.Origin(file.toString(), fence.key());
-        if (Files.notExists(file)) {
-            if (lock.size() > 0) {
-                throw origin.invalid("content", "no file", "the file that the lock file beside it belongs to");
-            }
-            return GateState.EMPTY;
-        }
-        long size = Files.size(file);
-        if (size > MAX_BYTES) {
-            throw origin.invalid("length", size + " bytes", "at most " + MAX_BYTES);
-        }
-        return GateState.parse(Files.readAllBytes(file), origin);
-    }
-
-    private void replace(GateState state) throws IOException {
-        Files.deleteIfExists(temporary); // why: left by a process that died; nobody else can be writing it
-        try (FileChannel channel =
-                FileChannel.open(temporary, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW)) {
-            ByteBuffer bytes = ByteBuffer.wrap(state.toBytes());
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        if (!file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            return; // why: Windows opens no directories
-        }
-        try (FileChannel directory = FileChannel.open(file.resolveSibling("."), StandardOpenOption.READ)) {
-            directory.force(true);
+                    "gate file " + file + " could not be locked, read or replaced; " + aim + " was not run: " + e, e);
         }
     }
 }

@@ -20,6 +20,14 @@ final class GateCheck {
         }
     }
 
+    /** The same for a gate that may have been pruned: the floors stand in for a missing entry. */
+    static void require(Fence fence, @Nullable Fence highest, Floors floors) {
+        if (highest == null) {
+            floors.require(fence);
+        }
+        require(fence, highest);
+    }
+
     static IllegalStateException reentered(Fence fence) {
         return new IllegalStateException(
                 "a write of this gate already runs in this thread; fence " + fence + " cannot pass inside it");

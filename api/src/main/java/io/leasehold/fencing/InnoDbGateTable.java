@@ -1,5 +1,6 @@
 package io.leasehold.fencing;
 
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -37,17 +38,26 @@ final class InnoDbGateTable {
 
     /** A table that stays as it is still serves all keys that it tells apart. */
     private static void migrate(Statement statement, String alter) throws SQLException {
-        long usual = Long.parseLong(first(statement, "SELECT @@session.lock_wait_timeout"));
-        statement.execute("SET SESSION lock_wait_timeout = " + SECONDS_TO_WAIT);
         try {
-            statement.execute(alter);
+            alter(statement.getConnection(), alter);
         } catch (SQLException e) {
             LOG.warn(
                     "the gate refuses keys that differ only in case or accents until this has run: {}; it failed: {}",
                     alter,
                     e.getMessage());
-        } finally {
-            statement.execute("SET SESSION lock_wait_timeout = " + usual);
+        }
+    }
+
+    /** Limits the wait for open transactions, and not the time that the change itself takes. */
+    static void alter(Connection connection, String alter) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            long usual = Long.parseLong(first(statement, "SELECT @@session.lock_wait_timeout"));
+            statement.execute("SET SESSION lock_wait_timeout = " + SECONDS_TO_WAIT);
+            try {
+                statement.execute(alter);
+            } finally {
+                statement.execute("SET SESSION lock_wait_timeout = " + usual);
+            }
         }
     }
 

@@ -4,18 +4,17 @@ import io.leasehold.Durations;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -53,11 +52,13 @@ import org.jspecify.annotations.Nullable;
  * commit an {@link #announce} before the first read under a lease, and call {@link #confirm} just before each commit. A commit of an older holder
  * then either precedes the announcement, so that the successor reads it, or is refused. Both ways can be mixed on one table.
  *
+ * <p><b>Pruning.</b> {@link #enablePruning} prepares the table once, and {@link #prune} then deletes the rows of forgotten keys.
+ *
  * <p>Not thread-safe, as connections are not: one gate per connection, made anew whenever convenient.
  */
 public final class JdbcFencingGate implements FencingGate {
 
-    /** The table: one row per key, never deleted. */
+    /** The table: one row per key. Only {@link #prune} may delete rows. */
     public static final String DDL = "CREATE TABLE IF NOT EXISTS leasehold_gate ("
             + "lease_key VARCHAR(512) NOT NULL PRIMARY KEY, "
             + "term BIGINT NOT NULL, "
@@ -72,21 +73,25 @@ public final class JdbcFencingGate implements FencingGate {
                     + " AND (term < ? OR (term = ? AND (generation < ? OR (generation = ? AND lease_id = ?))))";
     private static final String FIND =
             "SELECT term, generation, lease_id, lease_key FROM leasehold_gate WHERE lease_key = ?";
-    private static final String INSERT =
+    static final String INSERT =
             "INSERT INTO leasehold_gate (lease_key, term, generation, lease_id) VALUES (?, ?, ?, ?)";
-    private static final String INSERT_OR_LOCK = INSERT + " ON DUPLICATE KEY UPDATE term = term";
+    private static final String MARKED_INSERT = "INSERT INTO leasehold_gate (lease_key, term, generation, lease_id, "
+            + FloorsTable.MARK + ") VALUES (?, ?, ?, ?, 1)";
+    private static final String OR_LOCK = " ON DUPLICATE KEY UPDATE term = term";
     private static final String LOCK = "UPDATE leasehold_gate SET term = term WHERE lease_key = ?";
-    private static final Map<String, String> SHARED_LOCKS =
-            Map.of("PostgreSQL", " FOR SHARE", "MariaDB", " LOCK IN SHARE MODE", "MySQL", " LOCK IN SHARE MODE");
-    private static final int SQLITE_CONSTRAINT = 19;
+
+    /** Writers queue up behind a pruner that waits for a transaction. */
+    private static final int PRUNER_SECONDS = 5;
 
     private final Connection connection;
-    private final int timeoutSeconds;
+    private final GateStatements sql;
+    private final FloorsTable floors;
     private boolean writing;
 
     private JdbcFencingGate(Connection connection, int timeoutSeconds) {
-        this.timeoutSeconds = timeoutSeconds;
         this.connection = connection;
+        this.sql = new GateStatements(connection, timeoutSeconds);
+        this.floors = new FloorsTable(sql);
     }
 
     /** A gate over a connection, which needs auto-commit off whenever the gate is passed. The gate does not close it. */
@@ -116,11 +121,55 @@ public final class JdbcFencingGate implements FencingGate {
      */
     public static void createTable(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
-            if (isInnoDb(connection)) {
+            if (new GateStatements(connection, 0).isInnoDb()) {
                 InnoDbGateTable.create(statement);
             } else {
                 statement.execute(DDL);
             }
+        }
+    }
+
+    /**
+     * Creates the table as {@link #createTable} does, and prepares it for {@link #prune}. One process should call it, like a migration. It adds the table
+     * {@code leasehold_gate_floors}, which all writers must be allowed to read and update, and a column to {@code leasehold_gate}. All rows stay.
+     *
+     * <p>Upgrade all writers first. From now on, the database refuses new keys from builds that know no pruning. Blocks for up to 5 seconds while
+     * transactions use the gate. After an exception or a crash, call it again.
+     *
+     * @throws IllegalStateException if auto-commit is off
+     * @throws UnsafeBackendException if the server does not enforce the constraint that keeps older builds out
+     * @throws SQLException if the database refuses
+     */
+    public static void enablePruning(Connection connection) throws SQLException {
+        requireAutoCommit(connection);
+        createTable(connection);
+        JdbcFencingGate gate = new JdbcFencingGate(connection, PRUNER_SECONDS);
+        gate.floors.create();
+        new JdbcEntries(gate.sql, gate).requireOlderBuildsKeptOut();
+    }
+
+    /**
+     * As {@link FencingGate#prune}, in many short transactions of its own. A statement waits for the transactions of writers as long as this gate's
+     * timeout says, or else for 5 seconds. On MariaDB and MySQL, it has to wait once for all transactions that have passed the gate, and new ones
+     * wait behind it.
+     *
+     * @throws IllegalStateException if auto-commit is off: the gate never commits a transaction of its caller
+     * @throws UnsafeBackendException if {@link #enablePruning} has not prepared the table
+     * @throws SQLException the database's own refusal; a repetition is safe
+     */
+    @Override
+    public long prune(LeaseClient leases, String prefix) throws Exception {
+        requireAutoCommit(connection);
+        JdbcFencingGate gate = sql.timeoutSeconds() > 0 ? this : new JdbcFencingGate(connection, PRUNER_SECONDS);
+        JdbcEntries entries = new JdbcEntries(gate.sql, gate);
+        entries.requireOlderBuildsKeptOut();
+        return Pruning.run(entries, leases, prefix);
+    }
+
+    private static void requireAutoCommit(Connection connection) throws SQLException {
+        if (!connection.getAutoCommit()) {
+            throw new IllegalStateException(
+                    "auto-commit of the connection is off; pruning commits its own transactions and needs it on");
         }
     }
 
@@ -177,9 +226,9 @@ public final class JdbcFencingGate implements FencingGate {
      */
     public void confirm(Fence fence) throws SQLException {
         requireTransaction();
-        String lock = SHARED_LOCKS.getOrDefault(connection.getMetaData().getDatabaseProductName(), "");
+        String lock = sql.sharedLock();
         if (lock.isEmpty()) {
-            boolean unused = update(LOCK, fence.key());
+            boolean unused = sql.update(LOCK, fence.key());
         }
         Optional<Fence> highest = find(FIND + lock, fence.key());
         GateCheck.require(fence, highest.orElse(null));
@@ -195,13 +244,8 @@ public final class JdbcFencingGate implements FencingGate {
         }
     }
 
-    private static boolean isInnoDb(Connection connection) throws SQLException {
-        String product = connection.getMetaData().getDatabaseProductName();
-        return product.equals("MySQL") || product.equals("MariaDB");
-    }
-
     private void admit(Fence fence) throws SQLException {
-        if (isInnoDb(connection)) {
+        if (sql.isInnoDb()) {
             admitOnInnoDb(fence);
             return;
         }
@@ -222,21 +266,22 @@ public final class JdbcFencingGate implements FencingGate {
 
     /** An update that finds no row would lock a gap, and two such locks let the inserts deadlock. Counts of rows depend on a setting of the driver. */
     private void admitOnInnoDb(Fence fence) throws SQLException {
-        FencingToken token = fence.token();
-        boolean unused = update(
-                INSERT_OR_LOCK,
-                fence.key(),
-                token.term(),
-                token.generation(),
-                fence.leaseId().toString());
+        boolean isPrunable = floors.exists();
+        if (isPrunable) {
+            Floors latest = floors.latest(fence.key());
+            if (!latest.admits(fence) && find(FIND + " FOR UPDATE", fence.key()).isEmpty()) {
+                latest.require(fence);
+            }
+        }
+        insertWith((isPrunable ? MARKED_INSERT : INSERT) + OR_LOCK, fence);
         Fence highest = find(FIND + " FOR UPDATE", fence.key()).orElseThrow(() -> inexact(fence.key(), "no row"));
         GateCheck.require(fence, highest);
         if (!highest.equals(fence)) {
-            unused = raise(fence);
+            boolean unused = raise(fence);
         }
     }
 
-    private static UnsafeBackendException inexact(String key, String found) {
+    static UnsafeBackendException inexact(String key, String found) {
         return new UnsafeBackendException(
                 "the collation of leasehold_gate.lease_key",
                 found + " for the key '" + key + "'",
@@ -247,7 +292,7 @@ public final class JdbcFencingGate implements FencingGate {
     private boolean raise(Fence fence) throws SQLException {
         FencingToken token = fence.token();
         String leaseId = fence.leaseId().toString();
-        return update(
+        return sql.update(
                 RAISE,
                 token.term(),
                 token.generation(),
@@ -260,15 +305,15 @@ public final class JdbcFencingGate implements FencingGate {
                 leaseId);
     }
 
-    private Optional<Fence> find(String sql, String key) throws SQLException {
-        return run(sql, List.of(key), statement -> {
+    private Optional<Fence> find(String query, String key) throws SQLException {
+        return sql.run(query, List.of(key), statement -> {
             try (ResultSet row = statement.executeQuery()) {
                 return row.next() ? Optional.of(fence(key, row)) : Optional.empty();
             }
         });
     }
 
-    private static Fence fence(String key, ResultSet row) throws SQLException {
+    static Fence fence(String key, ResultSet row) throws SQLException {
         if (!key.equals(row.getString(4))) {
             throw inexact(key, "the row of '" + row.getString(4) + "'");
         }
@@ -288,57 +333,45 @@ public final class JdbcFencingGate implements FencingGate {
 
     /** Makes the row; false if another transaction was first. The savepoint keeps a refusal from failing the caller's transaction. */
     private boolean insert(Fence fence) throws SQLException {
+        boolean isPrunable = floors.exists();
         Savepoint savepoint = connection.setSavepoint();
         try {
-            FencingToken token = fence.token();
-            update(
-                    INSERT,
-                    fence.key(),
-                    token.term(),
-                    token.generation(),
-                    fence.leaseId().toString());
+            insertWith(isPrunable ? MARKED_INSERT : INSERT, fence);
         } catch (SQLException e) {
-            if (!isDuplicate(e)) {
+            if (!GateStatements.violatesConstraint(e)) {
                 throw e;
             }
             connection.rollback(savepoint);
             return false;
         }
+        if (isPrunable) {
+            requireAboveFloor(fence, savepoint); // must follow the insert: until then, the key can come and be pruned
+        }
         connection.releaseSavepoint(savepoint);
         return true;
     }
 
-    /** SQL state class 23 is an integrity violation; SQLite's driver gives its own code and no state. */
-    private static boolean isDuplicate(SQLException e) {
-        String state = e.getSQLState();
-        return state == null ? (e.getErrorCode() & 0xff) == SQLITE_CONSTRAINT : state.startsWith("23");
-    }
-
-    private boolean update(String sql, Object... values) throws SQLException {
-        return run(sql, List.of(values), statement -> statement.executeUpdate() == 1);
-    }
-
-    private interface Execution<T> {
-        T of(PreparedStatement statement) throws SQLException;
-    }
-
-    private <T> T run(String sql, List<Object> values, Execution<T> execution) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            for (int i = 0; i < values.size(); i++) {
-                statement.setObject(i + 1, values.get(i));
-            }
-            if (timeoutSeconds == 0) {
-                return execution.of(statement);
-            }
-            int usual = statement.getQueryTimeout();
-            statement.setQueryTimeout(timeoutSeconds);
+    /** The row may not stay unchecked, even if the caller commits after an exception. */
+    private void requireAboveFloor(Fence fence, Savepoint beforeInsert) throws SQLException {
+        try {
+            floors.latest(fence.key()).require(fence);
+        } catch (SQLException | RuntimeException e) {
             try {
-                return execution.of(statement);
-            } finally {
-                if (!connection.isClosed()) {
-                    statement.setQueryTimeout(usual); // H2 keeps it for the whole connection
-                }
+                connection.rollback(beforeInsert);
+            } catch (SQLException ended) {
+                e.addSuppressed(ended);
             }
+            throw e;
         }
+    }
+
+    private void insertWith(String insert, Fence fence) throws SQLException {
+        FencingToken token = fence.token();
+        boolean unused = sql.update(
+                insert,
+                fence.key(),
+                token.term(),
+                token.generation(),
+                fence.leaseId().toString());
     }
 }

@@ -69,7 +69,7 @@ class FileFencingGateTest {
         return Stream.of(
                 arguments("emptied", "header", edit(text -> "")),
                 arguments("foreign", "header", edit(text -> "{\"schema\": 1}")),
-                arguments("newer", "version", edit(text -> text.replace("gate 1", "gate 2"))),
+                arguments("newer", "version", edit(text -> text.replace("gate 1", "gate 3"))),
                 arguments("cut in the header", "version", edit(text -> text.substring(0, 16))),
                 arguments("cut by its last byte", "checksum", edit(text -> text.substring(0, text.length() - 1))),
                 arguments("cut by its last line", "checksum", edit(text -> text.substring(0, text.indexOf("crc32c")))),
@@ -212,19 +212,5 @@ class FileFencingGateTest {
         });
         assertThat(thrown.get()).isInstanceOf(InterruptedException.class);
         gate.enter(fence(2));
-    }
-
-    @Test
-    void moreKeysThanAFileHoldsAreRefusedWithTheLimit() throws Exception {
-        GateState state = GateState.EMPTY;
-        for (int i = 0; i < GateState.MAX_KEYS; i++) {
-            state = state.raisedTo(fence("key " + i, 1));
-        }
-        Files.write(file, state.toBytes());
-        gate.enter(fence("key 7", 2));
-        assertThatThrownBy(() -> gate.enter(fence("one more", 1)))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("1025")
-                .hasMessageContaining("1024");
     }
 }

@@ -285,7 +285,7 @@ final class ExecCommands {
                     ended. After a second, leasehold prints their names on stderr. On systems without flock, such as macOS, it \
                     does not wait.
 
-                    Never delete FILE, FILE.lock or FILE.command, and never replace them by older copies.""",
+                    Never delete FILE, FILE.keys, FILE.lock or FILE.command, and never replace them by older copies.""",
             footer = "  leasehold exec orders -- leasehold gate orders.gate -- sh -c 'echo row >> orders.txt'",
             customSynopsis = "leasehold gate [--fence F] [--json] FILE -- COMMAND...")
     static final class GateCommand extends BaseCommand {

@@ -3,37 +3,29 @@ package io.leasehold.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.LeaseId;
 import io.leasehold.StaleTokenException;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.fencing.FencingGate;
 import io.leasehold.fencing.JdbcFencingGate;
-import io.leasehold.tck.FencingGateTck;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The gate's TCK on MariaDB, on a table that {@link JdbcFencingGate#createTable} has made. Subclasses vary server and table. */
 @Tag("servers")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class GateOnMariadbTest extends FencingGateTck {
+class GateOnMariadbTest extends SqlGateContract {
 
     private SqlServer server;
-    private HikariDataSource pool;
 
     String product() {
         return "mariadb";
@@ -51,57 +43,35 @@ class GateOnMariadbTest extends FencingGateTck {
                 "--character-set-server=utf8mb4",
                 "--innodb-flush-log-at-trx-commit=2",
                 "--skip-log-bin");
-        pool = new HikariDataSource();
-        pool.setJdbcUrl(server.url() + "&useAffectedRows=true");
-        pool.setAutoCommit(false);
+        connect(server.url() + "&useAffectedRows=true");
     }
 
     @AfterAll
     void stop() {
-        pool.close();
+        disconnect();
         server.close();
     }
 
-    @BeforeEach
-    void createTable() throws SQLException {
-        server.run("drop table if exists leasehold_gate");
+    /** A migrated table is also prepared for pruning, so that the whole TCK runs on both forms. */
+    @Override
+    void prepare(Connection connection) throws SQLException {
         if (isMigrated()) {
-            server.run(JdbcFencingGate.DDL + " character set latin1");
+            execute(connection, JdbcFencingGate.DDL + " character set latin1");
+            JdbcFencingGate.enablePruning(connection);
+        } else {
+            JdbcFencingGate.createTable(connection);
         }
-        createOrMigrate();
+    }
+
+    @Override
+    void relax(Connection connection) throws SQLException {
+        execute(connection, "set sql_mode = ''");
     }
 
     private void createOrMigrate() throws SQLException {
         try (Connection connection = DriverManager.getConnection(server.url())) {
             JdbcFencingGate.createTable(connection);
         }
-    }
-
-    @Override
-    public FencingGate open() {
-        return new FencingGate() {
-            private final ThreadLocal<JdbcFencingGate> inUse = new ThreadLocal<>();
-
-            @Override
-            public <T> T write(Fence fence, Callable<T> write) throws Exception {
-                if (inUse.get() != null) {
-                    return inUse.get().write(fence, write);
-                }
-                try (Connection connection = pool.getConnection()) { // the pool rolls back what is not committed
-                    inUse.set(JdbcFencingGate.on(connection));
-                    T result = inUse.get().write(fence, write);
-                    connection.commit();
-                    return result;
-                } finally {
-                    inUse.remove();
-                }
-            }
-        };
-    }
-
-    @Override
-    public boolean undoesFailedWrites() {
-        return true;
     }
 
     private static Fence fenceOf(String key, long generation) {

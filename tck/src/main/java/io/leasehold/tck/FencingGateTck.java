@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
+import io.leasehold.Lease;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseSpec;
 import io.leasehold.StaleTokenException;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -52,6 +54,8 @@ import org.junit.jupiter.api.Timeout;
 public abstract class FencingGateTck {
 
     private static final String KEY = "gate-kit";
+    private static final String ORDERS = "order/";
+    private static final int ROUNDS = 15;
 
     /** For subclasses. */
     protected FencingGateTck() {}
@@ -348,6 +352,182 @@ public abstract class FencingGateTck {
             return "done";
         });
         new Probe(gate).accepts(Pass.WRITE, outer, "the refused pass inside must not have raised the maximum");
+    }
+
+    /** The first call has nothing to remove, because the store has forgotten nothing. */
+    private static boolean canPrune(FencingGate gate, ForgettingStore store, TestReporter report) throws Exception {
+        try {
+            assertEquals(0, gate.prune(store.client(), ORDERS), "only keys that the store has forgotten may go");
+            return true;
+        } catch (UnsupportedOperationException e) {
+            report.publishEntry("untested", "3.6 after pruning: the gate cannot be pruned");
+            return false;
+        }
+    }
+
+    private static void requireLate(FencingGate gate, Fence fence) throws Exception {
+        assertThat(new Probe(gate).attempt(Pass.WRITE, fence))
+                .as("the refusal of %s: pruning must not let a late writer in (rule 3.6)", fence)
+                .isNotNull();
+    }
+
+    @Test
+    void r3_6_prunedKeysRefuseTheirOldHoldersAndAdmitNewOnes(TestReporter report) throws Exception {
+        FencingGate gate = open();
+        try (ForgettingStore store = new ForgettingStore()) {
+            Fence old = store.use("order/1");
+            Fence last = store.use("order/1");
+            gate.enter(last);
+            gate.enter(store.use("order/2"));
+            if (!canPrune(gate, store, report)) {
+                return;
+            }
+            store.forget(ORDERS);
+            assertEquals(2, gate.prune(store.client(), ORDERS), "the entries of forgotten keys");
+            assertEquals(0, gate.prune(store.client(), ORDERS), "they are gone");
+
+            FencingGate reopened = remembersAfterReopening() ? open() : gate;
+            requireLate(reopened, old);
+            requireLate(reopened, twinOf(last));
+            new Probe(reopened).accepts(Pass.WRITE, store.use("order/1"), "a forgotten key begins above the floor");
+            new Probe(reopened).accepts(Pass.WRITE, store.use("order/3"), "a new key begins above the floor");
+        }
+    }
+
+    /** Tokens of different keys are not ordered by time: all these keys go on below the floor. */
+    @Test
+    void r3_6_pruningLocksOutNoRightfulHolder(TestReporter report) throws Exception {
+        FencingGate gate = open();
+        try (ForgettingStore store = new ForgettingStore();
+                Lease entered = store.client().acquire("order/entered");
+                Lease unseen = store.client().acquire("order/unseen")) {
+            if (!canPrune(gate, store, report)) {
+                return;
+            }
+            gate.enter(entered.fence());
+            Fence beforeIdle = store.use("order/idle");
+            store.use("order/idle");
+            store.use("invoice/1");
+            for (int grant = 0; grant < 5; grant++) {
+                gate.enter(store.use("order/gone"));
+            }
+            store.forget("order/gone");
+            assertEquals(1, gate.prune(store.client(), ORDERS), "the entries of forgotten keys");
+
+            Probe probe = new Probe(gate);
+            probe.accepts(Pass.WRITE, entered.fence(), "it had entered before the pruning");
+            probe.accepts(Pass.WRITE, unseen.fence(), "it was held during the pruning");
+            requireLate(gate, beforeIdle);
+            probe.accepts(Pass.WRITE, store.use("order/idle"), "the store has kept the key");
+            probe.accepts(Pass.WRITE, store.use("invoice/1"), "it has another prefix");
+        }
+    }
+
+    /** After a restore, the store begins again with low generations, in a higher term. */
+    @Test
+    void r3_6_floorsAreComparedTermFirst(TestReporter report) throws Exception {
+        FencingGate gate = open();
+        try (ForgettingStore store = new ForgettingStore()) {
+            if (!canPrune(gate, store, report)) {
+                return;
+            }
+            Fence lost = new Fence("order/lost", new FencingToken(1, 1_000), LeaseId.random());
+            Fence higher = new Fence("order/higher", new FencingToken(3, 1), LeaseId.random());
+            gate.enter(lost);
+            gate.enter(higher);
+            store.client().admin().raiseLowestTerm(2, ForgettingStore.TIMEOUT, unreadable -> {});
+            assertEquals(1, gate.prune(store.client(), ORDERS), "the entries below the store's lowest term");
+
+            requireLate(gate, twinOf(lost));
+            try (Lease lease = store.client().acquire(LeaseSpec.of("order/new").term(() -> 2))) {
+                new Probe(gate).accepts(Pass.WRITE, lease.fence(), "its term is above that of the floor");
+            }
+            new Probe(gate).accepts(Pass.WRITE, higher, "its entry is above all that the store has forgotten");
+        }
+    }
+
+    /** A store that has lost its data names an old token as the last grant of a pruned key. */
+    @Test
+    void r3_6_pruningWithAWrongStoreLetsNoLateWriterIn(TestReporter report) throws Exception {
+        FencingGate gate = open();
+        try (ForgettingStore store = new ForgettingStore();
+                ForgettingStore wrong = new ForgettingStore()) {
+            if (!canPrune(gate, store, report)) {
+                return;
+            }
+            store.use("order/1");
+            gate.enter(store.use("order/1"));
+            store.forget(ORDERS);
+            gate.prune(store.client(), ORDERS);
+
+            Fence late = wrong.use("order/1");
+            wrong.use("order/gone");
+            wrong.use("order/gone");
+            gate.enter(wrong.use("order/gone"));
+            wrong.forget("order/gone");
+            gate.prune(wrong.client(), ORDERS);
+            requireLate(gate, late);
+        }
+    }
+
+    /** Two writers use one key after another, and keep coming back with old fences. Meanwhile two threads prune. */
+    @Test
+    void r3_6_pruningRacesWithWriters(TestReporter report) throws Exception {
+        FencingGate gate = open();
+        try (ForgettingStore store = new ForgettingStore()) {
+            if (!canPrune(gate, store, report)) {
+                return;
+            }
+            Semaphore written = new Semaphore(0);
+            AtomicLong orders = new AtomicLong();
+            Callable<Long> writer = () -> {
+                try {
+                    writeAndComeLate(gate, store, orders, written);
+                    return 0L;
+                } catch (Exception | AssertionError e) {
+                    written.release(2 * ROUNDS);
+                    throw e;
+                }
+            };
+            Callable<Long> pruner = () -> {
+                long pruned = 0;
+                for (int round = 0; round < ROUNDS; round++) {
+                    written.acquire();
+                    synchronized (orders) { // a first grant that is paused during a whole pruning may be refused
+                        store.forget(ORDERS);
+                    }
+                    pruned += gate.prune(store.client(), ORDERS);
+                }
+                return pruned;
+            };
+            long pruned = ConcurrentStart.call(List.of(writer, writer, pruner, pruner)).stream()
+                    .mapToLong(Long::longValue)
+                    .sum();
+            store.forget(ORDERS);
+            assertThat(pruned + gate.prune(store.client(), ORDERS))
+                    .as("the entries that were removed")
+                    .isGreaterThanOrEqualTo(2 * ROUNDS);
+        }
+    }
+
+    private static void writeAndComeLate(FencingGate gate, ForgettingStore store, AtomicLong orders, Semaphore written)
+            throws Exception {
+        List<Fence> superseded = new ArrayList<>();
+        for (int round = 0; round < ROUNDS; round++) {
+            Lease next;
+            synchronized (orders) {
+                String key = ORDERS + orders.incrementAndGet();
+                superseded.add(store.use(key));
+                next = store.client().acquire(key);
+            }
+            try (next) {
+                new Probe(gate).accepts(Pass.WRITE, next.fence(), "its lease is held");
+            }
+            written.release();
+            for (Fence late : superseded.subList(Math.max(0, round - 3), round + 1)) {
+                requireLate(gate, late);
+            }
+        }
     }
 
     /** A gate that forgets lets every old writer in again. */

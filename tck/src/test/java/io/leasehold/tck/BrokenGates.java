@@ -1,9 +1,17 @@
 package io.leasehold.tck;
 
 import io.leasehold.Fence;
+import io.leasehold.FencingToken;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseRecord;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
@@ -17,6 +25,7 @@ final class BrokenGates {
     static class Gate implements FencingGate {
         final ReentrantLock lock = new ReentrantLock();
         final Map<String, Fence> highest = new ConcurrentHashMap<>();
+        final Map<String, FencingToken> floors = new ConcurrentHashMap<>();
 
         @Override
         public <T> T write(Fence fence, Callable<T> write) throws Exception {
@@ -42,6 +51,54 @@ final class BrokenGates {
             if (seen != null && isStale(fence, seen)) {
                 throw new StaleTokenException(fence, seen);
             }
+            floors.forEach((prefix, floor) -> {
+                if (seen == null
+                        && fence.key().startsWith(prefix)
+                        && fence.token().compareTo(floor) <= 0) {
+                    throw StaleTokenException.belowFloor(fence, floor);
+                }
+            });
+        }
+
+        @Override
+        public long prune(LeaseClient leases, String prefix) throws Exception {
+            lock.lock();
+            try {
+                FencingToken cleanup = leases.inspect(LeaseAdmin.CLEANUP)
+                        .map(record -> new FencingToken(record.term(), Math.max(1, record.generation())))
+                        .orElse(null);
+                Set<String> kept = new HashSet<>();
+                for (LeaseRecord record : leases.admin().list(prefix, ForgettingStore.TIMEOUT)) {
+                    kept.add(record.key());
+                    record.token()
+                            .ifPresent(token -> spare(new Fence(
+                                    record.key(),
+                                    token,
+                                    record.leaseId().or(record::lastReleased).orElseThrow())));
+                }
+                List<Fence> pruned = highest.values().stream()
+                        .filter(entry -> entry.key().startsWith(prefix) && !kept.contains(entry.key()))
+                        .filter(entry -> cleanup != null && entry.token().compareTo(cleanup) <= 0)
+                        .toList();
+                pruned.forEach(entry -> remove(prefix, entry));
+                return pruned.size();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        void spare(Fence grant) {
+            try {
+                check(grant);
+                highest.put(grant.key(), grant);
+            } catch (StaleTokenException expected) {
+                // the gate knows better
+            }
+        }
+
+        void remove(String prefix, Fence entry) {
+            floors.merge(prefix, entry.token(), (one, other) -> Collections.max(List.of(one, other)));
+            highest.remove(entry.key());
         }
 
         boolean isStale(Fence fence, Fence seen) {
@@ -65,6 +122,28 @@ final class BrokenGates {
         @Override
         Gate gate() {
             return new Gate();
+        }
+    }
+
+    static final class PrunesWithoutAFloor extends OneGate {
+        @Override
+        Gate gate() {
+            return new Gate() {
+                @Override
+                void remove(String prefix, Fence entry) {
+                    highest.remove(entry.key());
+                }
+            };
+        }
+    }
+
+    static final class PrunesWithoutSparing extends OneGate {
+        @Override
+        Gate gate() {
+            return new Gate() {
+                @Override
+                void spare(Fence grant) {}
+            };
         }
     }
 

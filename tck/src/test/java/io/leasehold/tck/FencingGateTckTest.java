@@ -48,6 +48,14 @@ class FencingGateTckTest {
                         BrokenGates.UnlocksDuringTheWrite.class,
                         "r3_6_noOtherWriteStartsWhileOneRuns",
                         "its lock must be held across the write"),
+                arguments(
+                        BrokenGates.PrunesWithoutAFloor.class,
+                        "r3_6_prunedKeysRefuseTheirOldHoldersAndAdmitNewOnes",
+                        "pruning must not let a late writer in"),
+                arguments(
+                        BrokenGates.PrunesWithoutSparing.class,
+                        "r3_6_pruningLocksOutNoRightfulHolder",
+                        "it was held during the pruning"),
                 arguments(BrokenGates.MixesKeys.class, "r3_6_keysAreIndependent", "keys must not affect one another"),
                 arguments(
                         BrokenGates.ForgetsOnReopening.class,
@@ -73,7 +81,7 @@ class FencingGateTckTest {
     void correctGateThatTheBrokenOnesDifferFromPasses() {
         EngineExecutionResults results = run(BrokenGates.Correct.class);
         results.testEvents()
-                .assertStatistics(stats -> stats.failed(0).aborted(0).skipped(0).succeeded(13));
+                .assertStatistics(stats -> stats.failed(0).aborted(0).skipped(0).succeeded(18));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.leasehold.tck;
 
 import io.leasehold.Fence;
+import io.leasehold.LeaseClient;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.fencing.JdbcFencingGate;
 import java.sql.Connection;
@@ -20,7 +21,7 @@ class JdbcFencingGateTest extends FencingGateTck {
     @BeforeEach
     void createTable() throws SQLException {
         keepsTheDatabase = DriverManager.getConnection(url);
-        JdbcFencingGate.createTable(keepsTheDatabase);
+        JdbcFencingGate.enablePruning(keepsTheDatabase);
     }
 
     @AfterEach
@@ -39,6 +40,13 @@ class JdbcFencingGateTest extends FencingGateTck {
     }
 
     record TransactionPerWrite(String url) implements FencingGate {
+        @Override
+        public long prune(LeaseClient leases, String prefix) throws Exception {
+            try (Connection connection = DriverManager.getConnection(url)) {
+                return JdbcFencingGate.on(connection).prune(leases, prefix);
+            }
+        }
+
         @Override
         public <T> T write(Fence fence, Callable<T> write) throws Exception {
             try (Connection connection = DriverManager.getConnection(url)) {

@@ -17,7 +17,7 @@ class SqliteFencingGateTest extends FencingGateTck {
     @BeforeEach
     void createTable() throws SQLException {
         try (Connection connection = DriverManager.getConnection(url())) {
-            JdbcFencingGate.createTable(connection);
+            JdbcFencingGate.enablePruning(connection);
         }
     }
 

@@ -1,0 +1,134 @@
+package io.leasehold.fencing;
+
+import io.leasehold.Fence;
+import io.leasehold.FencingToken;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseId;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.StaleTokenException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of {@link FencingGate#prune}, the same for all gates.
+ *
+ * <p>No step lets a fence pass that was refused before it. So a crash, a second pruner or a wrong answer of the store cannot admit a late writer.
+ *
+ * <p>The store is asked only to spare rightful holders. The floor stays at or below the token of {@link LeaseAdmin#CLEANUP}, which is read first.
+ * A key that gets its record later begins above that token. Every other key is found by the scan, and has an entry before the floor rises.
+ */
+final class Pruning {
+
+    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
+    private static final LeaseId NO_LEASE = new LeaseId(0, 0);
+
+    /** The steps that differ between gates. Each is as durable as the gate when it returns. */
+    interface Entries {
+
+        /** Passes the highest fence of each key. */
+        void forEach(Consumer<Fence> visitor) throws Exception;
+
+        /** As {@link FencingGate#enter}. */
+        void enter(Fence fence) throws Exception;
+
+        void raiseFloor(String prefix, FencingToken floor) throws Exception;
+
+        /** Removes the entries that match, unless a write has raised them meanwhile, and counts them. */
+        long removeIf(Predicate<Fence> isPruned) throws Exception;
+    }
+
+    private final String prefix;
+    private final LeaseRecord cleanup;
+
+    /** The keys that the store still has, and whose tokens may be below the floor. */
+    private final Set<String> kept = new HashSet<>();
+
+    /** The last grants of those keys, as far as the gate has not seen them. */
+    private final Map<String, Fence> unseen = new HashMap<>();
+
+    private @Nullable FencingToken highestForgotten;
+
+    private Pruning(String prefix, LeaseRecord cleanup) {
+        this.prefix = prefix;
+        this.cleanup = cleanup;
+    }
+
+    static long run(Entries entries, LeaseClient leases, String prefix) throws Exception {
+        if (!prefix.isEmpty()) {
+            String unused = LeaseSpec.requireKey(prefix);
+        }
+        Optional<LeaseRecord> cleanup = leases.inspect(LeaseAdmin.CLEANUP); // must precede the scan
+        if (cleanup.isEmpty()) {
+            return 0;
+        }
+        Pruning pruning = new Pruning(prefix, cleanup.get());
+        leases.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
+            if (!unreadable.isEmpty()) {
+                throw unreadable.get(0);
+            }
+            records.forEach(pruning::keep);
+        });
+        return pruning.prune(entries);
+    }
+
+    private void keep(LeaseRecord record) {
+        Optional<FencingToken> token = record.token().filter(this::isBelowNewKeys);
+        if (token.isPresent() && !record.key().equals(LeaseAdmin.CLEANUP)) {
+            LeaseId lease = record.leaseId().or(record::lastReleased).orElse(NO_LEASE);
+            kept.add(record.key());
+            unseen.put(record.key(), new Fence(record.key(), token.get(), lease));
+        }
+    }
+
+    /** The term of the cleanup is the lowest of the store, also before its first grant in that term. */
+    private boolean isBelowNewKeys(FencingToken token) {
+        return token.term() < cleanup.term()
+                || (token.term() == cleanup.term() && token.generation() <= cleanup.generation());
+    }
+
+    private long prune(Entries entries) throws Exception {
+        entries.forEach(this::survey);
+        FencingToken floor = highestForgotten;
+        if (floor == null) {
+            return 0;
+        }
+        for (Fence grant : unseen.values()) {
+            if (grant.token().compareTo(floor) <= 0) {
+                enter(entries, grant);
+            }
+        }
+        entries.raiseFloor(prefix, floor); // must precede the removal
+        return entries.removeIf(entry -> isForgotten(entry) && entry.token().compareTo(floor) <= 0);
+    }
+
+    private void survey(Fence entry) {
+        Fence grant = unseen.get(entry.key());
+        if (grant != null && grant.token().compareTo(entry.token()) <= 0) {
+            unseen.remove(entry.key());
+        }
+        if (isForgotten(entry) && (highestForgotten == null || entry.token().compareTo(highestForgotten) > 0)) {
+            highestForgotten = entry.token();
+        }
+    }
+
+    private boolean isForgotten(Fence entry) {
+        return entry.key().startsWith(prefix) && isBelowNewKeys(entry.token()) && !kept.contains(entry.key());
+    }
+
+    private static void enter(Entries entries, Fence grant) throws Exception {
+        try {
+            entries.enter(grant);
+        } catch (StaleTokenException expected) {
+            // a later holder or another pruner was faster
+        }
+    }
+}
