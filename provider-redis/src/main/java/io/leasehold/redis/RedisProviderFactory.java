@@ -281,7 +281,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
             cluster.setOptions(options(first.getTimeout()));
             return new Servers(cluster, first, context, () -> end.accept(cluster));
         }
-        RedisClient client = RedisClient.create(resources);
+        RedisClient client = new AsyncOnlyClient(resources);
         client.setOptions(options(first.getTimeout()));
         return new Servers(client, first, context, () -> end.accept(client));
     }

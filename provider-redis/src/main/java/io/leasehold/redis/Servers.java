@@ -80,7 +80,7 @@ final class Servers implements AutoCloseable {
      * host and port.
      */
     Servers(RedisClusterClient cluster, RedisURI uri, ProviderContext context, Runnable end) {
-        this(RedisClient.create(cluster.getResources()), cluster, uri, context, end);
+        this(new AsyncOnlyClient(cluster.getResources()), cluster, uri, context, end);
         client.setOptions(cluster.getOptions());
     }
 

@@ -7,9 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.tck.ServerProcess;
+import io.leasehold.testing.ManualClock;
 import io.lettuce.core.AclSetuserArgs;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
@@ -24,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +70,18 @@ class OpeningTest {
                         .contains(reason);
             }
             assertThat(client.provider().traits().withdrawn()).containsAllEntriesOf(client.withdrawn());
+        }
+    }
+
+    @Test
+    void ownConnectionsBuildNoApiThatIsNotUsed() throws Exception {
+        ManualClock clock = new ManualClock();
+        try (Servers servers = new RedisProviderFactory()
+                .servers(ProviderSettings.parse(start()), Optional.empty(), ProviderContext.of(clock, clock.newScheduler("test")))) {
+            var connection = servers.of("k").connection(new Deadline(Duration.ofSeconds(30), clock));
+            assertThat(connection.async().ping().get()).isEqualTo("PONG");
+            assertThat(connection.sync()).isNull();
+            assertThat(connection.reactive()).isNull();
         }
     }
 

@@ -2,12 +2,11 @@ package io.leasehold.recordstore.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
@@ -55,14 +54,12 @@ public final class RecordCodec {
     private static final int USUAL_CHARS = 512;
     private static final int MAX_DEPTH = 8;
     private static final int MAX_DIGITS = 32;
-    private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
-                    .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxNestingDepth(MAX_DEPTH)
-                            .maxNumberLength(MAX_DIGITS)
-                            .build())
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(MAX_DEPTH)
+                    .maxNumberLength(MAX_DIGITS)
                     .build())
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .build();
 
     private RecordCodec() {}
@@ -229,7 +226,7 @@ public final class RecordCodec {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
-            JsonNode json = JSON.readTree(text);
+            JsonNode json = readTree(text);
             if (json.isObject()) {
                 return json;
             }
@@ -240,6 +237,14 @@ public final class RecordCodec {
             String raw = new String(bytes, StandardCharsets.UTF_8);
             String found = Fields.shortened(raw) + " (" + e.getOriginalMessage() + ")";
             throw new InvalidLeaseRecordException(key, "record", found, "a JSON object without duplicate names");
+        } catch (IOException e) {
+            throw new UncheckedIOException("a reader in memory failed", e);
+        }
+    }
+
+    private static JsonNode readTree(String text) throws IOException {
+        try (JsonParser parser = JSON.createParser(text)) {
+            return JsonTrees.read(parser);
         }
     }
 
