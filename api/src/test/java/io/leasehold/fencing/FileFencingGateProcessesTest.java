@@ -1,8 +1,10 @@
 package io.leasehold.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.FencingToken;
+import io.leasehold.StaleTokenException;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;
@@ -13,10 +15,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -56,21 +60,63 @@ class FileFencingGateProcessesTest {
         requireOrdered(log, gate);
     }
 
+    /** The gate begins nearly full, so that it is split while two processes write and prune. */
+    @Test
+    @Tag("slow")
+    void r3_6_noKeyComesBackAfterProcessesWereKilledWhileTheyPruned() throws Exception {
+        Path file = directory.resolve("orders.gate");
+        GateState full = GateState.EMPTY;
+        for (int i = 0; i < GateTree.MAX_ROOT_KEYS - 3; i++) {
+            full = full.raisedTo(Fences.fence("stays/" + i, 5));
+        }
+        Files.write(file, full.toBytes());
+        Random random = new Random(42);
+        TreeSet<Long> passed = new TreeSet<>();
+        for (int round = 1; round <= 8; round++) {
+            List<Process> processes = new ArrayList<>();
+            try {
+                processes.add(java(GatePrunerProcess.class, file, round * 1_000_000));
+                processes.add(java(GatePrunerProcess.class, file, round * 1_000_000 + 1));
+                for (Process process : processes) {
+                    for (int line = random.nextInt(3 * round); line >= 0; line--) {
+                        passed.add(Long.parseLong(process.inputReader().readLine()));
+                    }
+                }
+            } finally {
+                for (Process process : processes) {
+                    process.destroyForcibly().waitFor();
+                }
+            }
+            for (long order : passed) {
+                assertThatThrownBy(() -> FencingGate.file(file).enter(Fences.fence("order/" + order, order - 1)))
+                        .isInstanceOf(StaleTokenException.class);
+            }
+        }
+        List<String> keys = new ArrayList<>();
+        new FileFencingGate(file).forEach(entry -> keys.add(entry.key()));
+        assertThat(keys).containsAll(full.fences().keySet()).doesNotContain("order/" + passed.first());
+        assertThat(file).content().contains("split /");
+    }
+
     private static Process start(Path gate, Path log) throws IOException {
-        Process process = new ProcessBuilder(
+        Process process = java(GateWriterProcess.class, gate, log);
+        assertThat(process.inputReader().readLine()).isEqualTo("started");
+        return process;
+    }
+
+    private static Process java(Class<?> main, Path gate, Object argument) throws IOException {
+        return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx32m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        GateWriterProcess.class.getName(),
+                        main.getName(),
                         gate.toString(),
-                        log.toString())
+                        argument.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        assertThat(process.inputReader().readLine()).isEqualTo("started");
-        return process;
     }
 
     private static void awaitGrowth(Path log, long bytes) {

@@ -14,6 +14,7 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.tck.FencingGateTck;
+import io.leasehold.testing.ManualClock;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -38,6 +39,7 @@ abstract class SqlGateContract extends FencingGateTck {
     private static final String OLD_INSERT = "INSERT INTO leasehold_gate (lease_key, term, generation, lease_id)"
             + " VALUES ('order/1', 1, 1, '00000000000000000000000000000001')";
 
+    private final ManualClock clock = new ManualClock();
     private String url;
     private HikariDataSource pool;
     private volatile boolean isPrunable;
@@ -124,8 +126,11 @@ abstract class SqlGateContract extends FencingGateTck {
         return true;
     }
 
-    private static LeaseClient leases() {
-        return LeaseClient.open("jdbc:h2:mem:" + UUID.randomUUID());
+    private LeaseClient leases() {
+        return LeaseClient.builder()
+                .uri("jdbc:h2:mem:" + UUID.randomUUID())
+                .clock(clock)
+                .open();
     }
 
     private static Fence use(LeaseClient leases, String key) throws InterruptedException {
@@ -134,8 +139,13 @@ abstract class SqlGateContract extends FencingGateTck {
         }
     }
 
+    private void forget(LeaseClient leases) throws InterruptedException {
+        clock.stepWall(Duration.ofHours(2));
+        leases.admin().forget("order/", Duration.ofHours(1), Duration.ofSeconds(30));
+    }
+
     private long forgetAndPrune(LeaseClient leases) throws Exception {
-        leases.admin().forget("order/", Duration.ZERO, Duration.ofSeconds(30));
+        forget(leases);
         return open().prune(leases, "order/");
     }
 
@@ -191,7 +201,7 @@ abstract class SqlGateContract extends FencingGateTck {
                 Connection connection = DriverManager.getConnection(url)) {
             Fence old = use(leases, "order/1");
             Fence newer = use(leases, "order/1");
-            leases.admin().forget("order/", Duration.ZERO, Duration.ofSeconds(30));
+            forget(leases);
             JdbcFencingGate gate = JdbcFencingGate.on(connection);
             int cuts = 0;
             for (boolean isCut = true; isCut; cuts++) {

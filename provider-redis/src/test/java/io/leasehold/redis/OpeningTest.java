@@ -77,7 +77,10 @@ class OpeningTest {
     void ownConnectionsBuildNoApiThatIsNotUsed() throws Exception {
         ManualClock clock = new ManualClock();
         try (Servers servers = new RedisProviderFactory()
-                .servers(ProviderSettings.parse(start()), Optional.empty(), ProviderContext.of(clock, clock.newScheduler("test")))) {
+                .servers(
+                        ProviderSettings.parse(start()),
+                        Optional.empty(),
+                        ProviderContext.of(clock, clock.newScheduler("test")))) {
             var connection = servers.of("k").connection(new Deadline(Duration.ofSeconds(30), clock));
             assertThat(connection.async().ping().get()).isEqualTo("PONG");
             assertThat(connection.sync()).isNull();

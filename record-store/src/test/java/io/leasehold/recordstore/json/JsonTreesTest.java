@@ -31,7 +31,8 @@ class JsonTreesTest {
     @ParameterizedTest
     @ValueSource(strings = {" ", "null", "{\"\":[{},[],true,false,null,\"x\"]}", "[-1,1.0,1e400,9223372036854775808]"})
     void aTreeIsThatOfAMapper(String text) throws IOException {
-        assertThat(read(text).toString()).isEqualTo(new ObjectMapper().readTree(text).toString());
+        assertThat(read(text).toString())
+                .isEqualTo(new ObjectMapper().readTree(text).toString());
     }
 
     @ParameterizedTest
