@@ -28,7 +28,7 @@ record LockBenchmarks(Sampler sampler) {
 
     private static final Duration SPAN_OF_ONE = Duration.ofMillis(150);
     private static final Duration SPAN_OF_MANY = Duration.ofMillis(400);
-    private static final WarmUp SHORT_WARM_UP = new WarmUp(2, 4);
+    private static final WarmUp SHORT_WARM_UP = new WarmUp(2, 5);
 
     /** Runs all workloads on a server, also those with waiters. Baselines take part only where they can write the same keys again and again. */
     static void all(SuiteRun run, List<Contender> contenders) throws InterruptedException {
