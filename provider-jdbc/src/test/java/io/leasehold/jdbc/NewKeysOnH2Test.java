@@ -24,7 +24,12 @@ class NewKeysOnH2Test extends NewKeysTest {
 
     /** H2 refuses an insert that has waited for a deletion even without the lock. So only this test shows that there is one. */
     @ParameterizedTest
-    @ValueSource(ints = {Connection.TRANSACTION_READ_COMMITTED, Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})
+    @ValueSource(
+            ints = {
+                Connection.TRANSACTION_READ_COMMITTED,
+                Connection.TRANSACTION_REPEATABLE_READ,
+                Connection.TRANSACTION_SERIALIZABLE
+            })
     void aFirstGrantWaitsForAWriteOfTheCleanup(int isolation) throws Exception {
         try (JdbcRecordStore store = open(isolation)) {
             Version cleanup = insert(store, LeaseAdmin.CLEANUP);
