@@ -230,6 +230,11 @@ final class Admission {
         complete();
     }
 
+    /** Whether the group has answered the enlistment of this start. A member whose disk is known is ready before that. */
+    boolean hasEnlisted() {
+        return enlistedInTerm != Long.MAX_VALUE;
+    }
+
     /** Lets the member vote once it has applied its enlistment, and so all that was committed when its disk was new. */
     void completeIfCaughtUp() throws IOException {
         if (!isComplete() && table.disk(identity.member()).equals(Optional.of(identity.disk()))) {

@@ -48,6 +48,8 @@ class StoredLogTest {
             group.startReady(1);
             group.grant("orders");
             lastToken = group.grant("orders");
+            // each start adds an entry in the background, which may come after the grants
+            await().atMost(LocalGroup.TIMEOUT).until(group.node(1).consensus().admission()::hasEnlisted);
             long end = group.node(1).consensus().division().getRaftLog().getNextIndex() - 1;
             await().atMost(LocalGroup.TIMEOUT)
                     .until(() -> CheckedFile.readUnchecked(original.resolve("committed"))
