@@ -79,6 +79,11 @@ final class Consensus implements AutoCloseable {
     private static final Duration LONGEST_SNAPSHOT = Duration.ofMinutes(10);
     private static final long LOOK_EVERY_MILLIS = 200;
 
+    /** A start applies the log since the last snapshot while its JVM is still slow. So bytes count as well as entries. */
+    private static final long USUAL_ENTRY_BYTES = 250;
+
+    private static final long SHORT_LOG_BYTES = 1 << 20;
+
     /** A library that closes itself more often in {@link #RESTART_PERIOD} has a fault that a restart does not mend. */
     private static final int MOST_RESTARTS = 5;
 
@@ -102,6 +107,7 @@ final class Consensus implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("leasehold-raft-keeper", true));
     private final Set<String> everVoters = ConcurrentHashMap.newKeySet();
     private final List<Timestamp> restarts = new ArrayList<>();
+    private CompletableFuture<?> ownSnapshot = CompletableFuture.completedFuture(null); // only for the keeper
     private volatile Library library;
     private volatile Voters voters = new Voters(null, List.of());
 
@@ -209,6 +215,11 @@ final class Consensus implements AutoCloseable {
                 RaftLog log = division().getRaftLog();
                 long committed = log.getLastCommittedIndex(); // first: a new leader may truncate what is only fsynced
                 checkpoints.saveCommitted(Math.min(committed, log.getFlushIndex()));
+                if (library.state()
+                        .hasLogLongerThan(Math.max(
+                                SHORT_LOG_BYTES, USUAL_ENTRY_BYTES * config.get(RaftNodeConfig.SNAPSHOT_EVERY)))) {
+                    writeSnapshot();
+                }
             } else {
                 startAgain();
             }
@@ -256,10 +267,10 @@ final class Consensus implements AutoCloseable {
         }
     }
 
-    /** The library counts entries only. A group with little traffic would keep its log for ever. */
+    /** The library counts entries only. A group with little traffic would keep its log for ever, and a busy one has hundreds of commands in each. */
     private void writeSnapshot() {
-        if (dead.get() == null) {
-            CompletableFuture<?> unused = snapshot().whenComplete((index, failure) -> {
+        if (dead.get() == null && ownSnapshot.isDone()) {
+            ownSnapshot = snapshot().whenComplete((index, failure) -> {
                 if (failure != null) {
                     LOG.warn("no snapshot was written", failure);
                 }

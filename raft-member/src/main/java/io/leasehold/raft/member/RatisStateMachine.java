@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -46,6 +47,7 @@ final class RatisStateMachine extends BaseStateMachine {
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private volatile @Nullable SingleFileSnapshotInfo newest;
     private volatile Duration lastWriteTook = Duration.ZERO;
+    private final AtomicLong bytesSinceSnapshot = new AtomicLong();
     private CompletableFuture<Long> writing = CompletableFuture.completedFuture(RaftLog.INVALID_LOG_INDEX);
     private Thread writer = new Thread();
     private volatile @Nullable File openSegment;
@@ -152,6 +154,8 @@ final class RatisStateMachine extends BaseStateMachine {
                     .map(command -> apply(command, logged.getTerm()))
                     .toList());
             updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
+            bytesSinceSnapshot.addAndGet(
+                    logged.getStateMachineLogEntry().getLogData().size());
             return CompletableFuture.completedFuture(answers);
         } catch (IOException | RuntimeException | Error e) {
             consensus.fail(e);
@@ -186,11 +190,21 @@ final class RatisStateMachine extends BaseStateMachine {
                 && writing.isDone()
                 && applied.getIndex() > complete) {
             RecordTable.Snapshot snapshot = table.snapshot();
+            bytesSinceSnapshot.set(0);
             CompletableFuture<Long> next = new CompletableFuture<>();
             writing = next;
             writer = Threads.start("snapshot", () -> write(snapshot, applied, next));
         }
         return complete;
+    }
+
+    /** Whether the log since the last snapshot has more than so many bytes, and is more than twice as long as that snapshot. */
+    boolean hasLogLongerThan(long limit) {
+        long bytes = bytesSinceSnapshot.get();
+        SingleFileSnapshotInfo last = newest;
+        return bytes > limit
+                && (last == null
+                        || bytes > 2 * last.getFile().getPath().toFile().length());
     }
 
     /** The library asks before each message to a follower. Its storage would list the directory each time until there is a snapshot. */

@@ -170,7 +170,7 @@ class RaftLeaseNodeTest {
     @Test
     void aMemberThatClosesWhileItWritesASnapshotHasNotFailed() throws Exception {
         List<RaftMember> members = Ports.members(1);
-        RaftLeaseNode node = start(members.get(0), members, Map.of());
+        RaftLeaseNode node = start(members.get(0), members, Map.of("snapshot-every", "1000000"));
         node.awaitReady(TIMEOUT);
         ByteString record = ByteString.copyFrom(new byte[10_000]);
         for (int i = 0; i < 10_000; i++) {
@@ -187,6 +187,21 @@ class RaftLeaseNodeTest {
         assertThat(snapshot).isNotCompleted();
         assertThat(node.status()).contains("\"reason\":\"\"");
         assertThat(hasFile("snapshot.*")).isFalse();
+    }
+
+    @Test
+    void fewLongEntriesBringASnapshot() throws Exception {
+        List<RaftMember> members = Ports.members(1);
+        RaftLeaseNode node = start(members.get(0), members, Map.of());
+        node.awaitReady(TIMEOUT);
+        for (int i = 0; i < 60; i++) {
+            Put put = Put.newBuilder()
+                    .setKey("key-" + i)
+                    .setRecord(ByteString.copyFrom(new byte[100_000]))
+                    .build();
+            node.consensus().submit(Command.newBuilder().setPut(put).build()).join();
+        }
+        awaitFile(SNAPSHOT);
     }
 
     private void awaitFile(String name) {
