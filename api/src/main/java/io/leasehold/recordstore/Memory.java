@@ -6,6 +6,7 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderTraits;
+import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
@@ -187,13 +188,20 @@ final class Memory {
         Duration silence = record.session().isEmpty()
                 ? unchangedFor(record.key(), sign.get(), Duration.ZERO)
                 : session.map(keeper -> silentFor(record, sign.get(), keeper)).orElse(Duration.ZERO);
-        Duration left = record.lasts().plus(HEAD_START.multipliedBy(inFront)).minus(silence);
+        Duration left = lasts(record).plus(HEAD_START.multipliedBy(inFront)).minus(silence);
         boolean isProvablyGone = record.namesLease()
                 && record.process().filter(witness::isProvablyGone).isPresent();
         if (left.isNegative() || left.isZero() || isProvablyGone) {
             return Duration.ZERO;
         }
         return left.compareTo(LEAST) < 0 ? LEAST : left;
+    }
+
+    /** A server that has taken over or recovered may have lost the heartbeat that made a whole lease of a claim. */
+    private Duration lasts(LeaseRecord record) {
+        Life life = store.life(record.key());
+        boolean isOfFormerLife = !life.id().isEmpty() && life.leastGeneration(record) > record.generation();
+        return isOfFormerLife ? record.ttl() : record.lasts();
     }
 
     /**

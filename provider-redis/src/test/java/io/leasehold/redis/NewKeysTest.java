@@ -75,7 +75,14 @@ class NewKeysTest {
     @Test
     void aServerThatRefusesKeysOfTwoSlotsServesNewKeysToo() throws Exception {
         server = RedisServer.start(
-                directory, List.of("--user", "default on nopass ~* &* +@all -info", "--cluster-enabled", "yes", "--cluster-port", "" + ServerProcess.freePort()));
+                directory,
+                List.of(
+                        "--user",
+                        "default on nopass ~* &* +@all -info",
+                        "--cluster-enabled",
+                        "yes",
+                        "--cluster-port",
+                        "" + ServerProcess.freePort()));
         server.run(0, redis -> redis.clusterAddSlots(IntStream.range(0, 16_384).toArray()));
         await().atMost(LONG)
                 .until(() -> server.run(0, redis -> redis.clusterInfo()).contains("cluster_state:ok"));

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.LossReason;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.TestStore.Entry;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
@@ -75,6 +77,22 @@ class TakeoverOfServerTest {
         bench.store.life = new Life("first", 9_000_000, bench.store.life.seenNanos(), 7_000_000);
         assertThat(Bench.retryAfter(bench.acquire(bench.b, Bench.request("other", generation))))
                 .isEqualTo(Bench.TTL);
+    }
+
+    /** The waiter may have confirmed its turn on the former server, and counts on the whole ttl. */
+    @Test
+    void r5_4_aClaimOfAFormerServerLastsForTheWholeTtl() throws Exception {
+        LeaseGuard first = bench.grant(bench.a, "h");
+        long generation = first.token().generation();
+        bench.acquire(bench.b, Bench.request("waiter", generation).withTurn(Turn.JOIN));
+        bench.clock.advance(Duration.ofSeconds(1));
+        bench.release(bench.a, first.leaseId());
+        AcquireRequest next = Bench.request("other", generation + 1);
+        assertThat(Bench.retryAfter(bench.acquire(bench.process(), next))).isEqualTo(Bench.TTL.dividedBy(4));
+        bench.store.life = new Life("first", 9_000_000, bench.store.life.seenNanos(), 7_000_000);
+        assertThat(Bench.retryAfter(bench.acquire(bench.process(), next))).isEqualTo(Bench.TTL);
+        begin("second", 9_000_000);
+        assertThat(Bench.retryAfter(bench.acquire(bench.process(), next))).isEqualTo(Bench.TTL);
     }
 
     @Test

@@ -32,8 +32,8 @@ enum Mutant {
             "ValidityWindow.of(clock.start(), lease.timing"),
     CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL(
             "recordstore/Memory.java",
-            "record.lasts().plus(HEAD_START",
-            "record.lasts().multipliedBy(9).dividedBy(10).plus(HEAD_START"),
+            "lasts(record).plus(HEAD_START",
+            "lasts(record).multipliedBy(9).dividedBy(10).plus(HEAD_START"),
     CONTENDER_BLIND_TO_HEARTBEATS("spi/LeaseRules.java", "+ \" beat \" + record.beat())", ")"),
     CONTENDER_NEVER_TAKES_OVER("recordstore/Memory.java", ".minus(silence)", ""),
     GENERATION_RESET_ON_RELEASE("spi/LeaseRules.java", "next.free()", "next.free().generation(0)"),
