@@ -155,7 +155,7 @@ record LockBenchmarks(Sampler sampler) {
     /** 64 threads share a client. Each acquires and releases a free key of its own. */
     List<Figure> manyKeys(List<Contender> contenders) throws Exception {
         // Raft members are JVMs too, and share the processors with their compilers
-        WarmUp warmUp = sampler.isOfRaft() ? new WarmUp(12, 9) : new WarmUp(4, 5);
+        WarmUp warmUp = sampler.isOfRaft() ? new WarmUp(12, 8) : new WarmUp(4, 5);
         return new Rounds(1, warmUp, 5).measure(sampler, contenders, (contender, clients, key) -> {
             long start = System.nanoTime();
             long done = repeat(

@@ -20,7 +20,7 @@ final class SuiteRun {
     private static final String FAILED = "failed";
     private static final String UNSTABLE = "still getting faster after the warm-up";
     private static final Duration WORKLOAD = Duration.ofSeconds(50);
-    private static final Duration WORKLOAD_OF_RAFT = Duration.ofSeconds(130);
+    private static final Duration WORKLOAD_OF_RAFT = Duration.ofSeconds(170);
 
     private final Sampler sampler;
     private final boolean isLong;
