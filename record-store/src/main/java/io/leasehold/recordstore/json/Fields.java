@@ -14,12 +14,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** The fields of a stored JSON object, each read as one type or refused by name. */
 final class Fields {
 
     /** The integers that every JSON reader keeps exact. */
     static final long MAX_EXACT = (1L << 53) - 1;
+
+    private static final Pattern COUNT = Pattern.compile("0|[1-9][0-9]{0,18}");
 
     private static final int SHOWN = 80;
 
@@ -43,7 +46,8 @@ final class Fields {
             throw invalid(name, value.toString(), "a text");
         }
         // a lone surrogate can be escaped in JSON, but no other language would take it back
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(value.textValue())) {
+        if (hasSurrogate(value.textValue())
+                && !StandardCharsets.UTF_8.newEncoder().canEncode(value.textValue())) {
             throw invalid(name, "a lone surrogate", "text that UTF-8 can carry");
         }
         return value.textValue();
@@ -62,11 +66,20 @@ final class Fields {
         String unused = text(name);
     }
 
+    private static boolean hasSurrogate(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** A number from 0 to 2^63-1 as a decimal text without leading zeros. */
     long count(String name, long least) {
         String text = text(name);
         String expected = "a decimal text from " + least + " to " + Long.MAX_VALUE;
-        if (!text.matches("0|[1-9][0-9]{0,18}")) {
+        if (!COUNT.matcher(text).matches()) {
             throw invalid(name, '"' + text + '"', expected);
         }
         try {
