@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -171,6 +172,29 @@ public interface LeaseClient extends AutoCloseable {
      * @throws UnsupportedOperationException if this provider has none
      */
     LeaseAdmin admin();
+
+    /** The clock that this client counts all time on. For recipes, which then also work with the clock of a test. */
+    default LeaseClock clock() {
+        return LeaseClock.system();
+    }
+
+    /**
+     * Runs a task after a delay on the client's clock, on a thread of the client. The task may block. For recipes. Does not block.
+     *
+     * @return completes when the task has returned, and fails with what it throws. It fails with {@link IllegalStateException} if the client closes
+     *     before the task begins. If it is completed or cancelled before, the task does not run
+     */
+    default CompletableFuture<Void> schedule(Runnable task, Duration delay) {
+        Executor ownThread = work -> {
+            Thread thread = new Thread(work, "leasehold-task");
+            thread.setDaemon(true);
+            thread.start();
+        };
+        return CompletableFuture.runAsync(
+                task,
+                CompletableFuture.delayedExecutor(
+                        TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS, ownThread));
+    }
 
     /** What the provider keeps on its live back end, and its bounds. */
     ProviderTraits traits();

@@ -4,6 +4,7 @@ import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseRecord;
@@ -51,6 +52,8 @@ final class Engine implements LeaseClient {
     private final HeldLeases leases;
     private final Waiters waiters;
     private final SweepSchedule sweeps;
+    private final ScheduledTasks tasks;
+    private final LeaseClock time;
     private final CheckpointHook checkpointHook;
     private final Optional<ShutdownHook> shutdownHook;
     private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
@@ -64,6 +67,8 @@ final class Engine implements LeaseClient {
         RandomGenerator random = builder.random;
         Supplier<LeaseId> leaseIds = () -> new LeaseId(random.nextLong(), random.nextLong());
         this.sweeps = new SweepSchedule(provider, threads);
+        this.tasks = new ScheduledTasks(threads);
+        this.time = builder.clock();
         this.releaser = new Releaser(provider, threads, clock, calls, leaseIds, this::released);
         KeepAlive keepAlive =
                 new KeepAlive(provider, threads, clock, random, leaks, this::countHeld, builder.shareFrom);
@@ -177,6 +182,16 @@ final class Engine implements LeaseClient {
     }
 
     @Override
+    public LeaseClock clock() {
+        return time;
+    }
+
+    @Override
+    public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
+        return tasks.schedule(task, delay);
+    }
+
+    @Override
     public ProviderTraits traits() {
         return provider.traits();
     }
@@ -217,6 +232,7 @@ final class Engine implements LeaseClient {
             return Optional.empty();
         }
         waiters.stop();
+        tasks.close();
         watches.forEach(KeyWatch::close);
         return Optional.of(freeEverything());
     }

@@ -3,6 +3,7 @@ package io.leasehold.tck;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
@@ -115,6 +116,16 @@ class MisreportedClient implements LeaseClient {
     @Override
     public LeaseAdmin admin() {
         return correct.admin();
+    }
+
+    @Override
+    public LeaseClock clock() {
+        return correct.clock();
+    }
+
+    @Override
+    public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
+        return correct.schedule(task, delay);
     }
 
     @Override

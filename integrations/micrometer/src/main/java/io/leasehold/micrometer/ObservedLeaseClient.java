@@ -4,6 +4,7 @@ import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseRecord;
@@ -188,6 +189,16 @@ public final class ObservedLeaseClient implements LeaseClient {
     @Override
     public LeaseAdmin admin() {
         return client.admin();
+    }
+
+    @Override
+    public LeaseClock clock() {
+        return client.clock();
+    }
+
+    @Override
+    public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
+        return client.schedule(task, delay);
     }
 
     @Override
