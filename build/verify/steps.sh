@@ -49,7 +49,7 @@ step_slow() {
 }
 
 step_simulation() {
-  maven_test -pl tests/core -am -Dtest=SimulationTest -DexcludedGroups=upgrade -Dleasehold.seeds=5000 -Dtest.timeout=60m
+  maven_test -pl tests/core -am -Dtest=SimulationTest,RecipeSimulationTest -DexcludedGroups=upgrade -Dleasehold.seeds=5000 -Dtest.timeout=60m
 }
 
 step_capacity() {

@@ -3,6 +3,7 @@ package io.leasehold.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.client.SimulatedClientCode;
+import io.leasehold.recipe.SimulatedRecipes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +34,8 @@ final class Builds {
     private static final Pattern OWN = Pattern.compile(
             "io\\.leasehold\\.(client\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
 
+    private static final Pattern RECIPES = Pattern.compile("io\\.leasehold\\.recipe\\..*");
+
     private static final Set<ClientCode> RELEASED = ConcurrentHashMap.newKeySet();
 
     private Builds() {}
@@ -41,6 +44,12 @@ final class Builds {
     static ClientCode mutated(String file, String right, String wrong, Path directory) throws IOException {
         String source = mutatedSource(file, right, wrong);
         return load(List.of(write(directory, file, source)), directory);
+    }
+
+    /** Today's recipes with one passage replaced, for today's client. */
+    static RecipeCode mutatedRecipes(String file, String right, String wrong, Path directory) throws IOException {
+        List<Path> sources = List.of(write(directory, file, mutatedSource(file, right, wrong)));
+        return load(sources, directory, RECIPES, SimulatedRecipes.class, RecipeCode.class);
     }
 
     static String mutatedSource(String file, String right, String wrong) throws IOException {
@@ -92,6 +101,11 @@ final class Builds {
     }
 
     private static ClientCode load(List<Path> sources, Path directory) {
+        return load(sources, directory, OWN, SimulatedClientCode.class, ClientCode.class);
+    }
+
+    private static <T> T load(
+            List<Path> sources, Path directory, Pattern own, Class<? extends T> entry, Class<T> shared) {
         List<String> arguments = new ArrayList<>(List.of(
                 "-proc:none", "-nowarn", "-cp", System.getProperty("java.class.path"), "-d", directory.toString()));
         sources.forEach(source -> arguments.add(source.toString()));
@@ -99,9 +113,9 @@ final class Builds {
         int status = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments.toArray(String[]::new));
         assertThat(status).as(errors.toString(StandardCharsets.UTF_8)).isZero();
         try {
-            return new OwnClassesFirst(directory)
-                    .loadClass(SimulatedClientCode.class.getName())
-                    .asSubclass(ClientCode.class)
+            return new OwnClassesFirst(directory, own)
+                    .loadClass(entry.getName())
+                    .asSubclass(shared)
                     .getConstructor()
                     .newInstance();
         } catch (ReflectiveOperationException e) {
@@ -113,14 +127,17 @@ final class Builds {
     private static final class OwnClassesFirst extends ClassLoader {
         private final Path directory;
 
-        OwnClassesFirst(Path directory) {
+        private final Pattern own;
+
+        OwnClassesFirst(Path directory, Pattern own) {
             super(Builds.class.getClassLoader());
+            this.own = own;
             this.directory = directory;
         }
 
         @Override
         protected synchronized Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (!OWN.matcher(name).matches()) {
+            if (!own.matcher(name).matches()) {
                 return super.loadClass(name, resolve);
             }
             Class<?> loaded = findLoadedClass(name);

@@ -187,7 +187,8 @@ final class Progress {
                 && miss.cause().orElse(null) instanceof HeldTooLongException) {
             heldTooLong.add(miss.fence().leaseId());
         } else if (event instanceof LeaseEvent.Lost loss
-                && heldTooLong.contains(loss.fence().leaseId())) {
+                && heldTooLong.contains(loss.fence().leaseId())
+                && loss.fence().key().equals(World.KEY)) {
             reachedLimit(node, loss);
         } else if (event instanceof LeaseEvent.Lost loss) {
             lost.add(loss.fence().leaseId());

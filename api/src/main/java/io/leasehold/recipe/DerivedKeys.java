@@ -1,0 +1,71 @@
+package io.leasehold.recipe;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.RecipeKey.Kind;
+import io.leasehold.recipe.RecipeKey.Part;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Derives the keys and specs of one recipe from the application's spec. */
+record DerivedKeys(LeaseSpec spec, Kind kind) {
+
+    DerivedKeys {
+        RecipeKey.requireName(spec.key());
+    }
+
+    String key(Part part, int number) {
+        return new RecipeKey(spec.key(), kind, part, number).key();
+    }
+
+    /**
+     * For a lease that the application gets. The recipe may still give it back unused, so the limits of its time wait for {@link #begin}.
+     *
+     * @param more attributes beside those of the spec
+     */
+    LeaseSpec forWork(Part part, int number, Map<String, String> more) {
+        Map<String, String> attributes = new HashMap<>(spec.attributes());
+        attributes.putAll(more);
+        LeaseSpec derived = timed(part, number)
+                .term(spec.term())
+                .lockDelay(spec.lockDelay())
+                .attributes(attributes);
+        return spec.reclaims() ? derived.reclaimAs(spec.holder().orElseThrow()) : derived;
+    }
+
+    /** For a lease that the recipe holds for a moment. No resource sees its token, so any term will do. */
+    LeaseSpec forPassing(Part part, int number, Map<String, String> attributes) {
+        Map<String, String> marked = new HashMap<>(attributes);
+        marked.put(RecipeKey.PASSING, "");
+        return timed(part, number).latestTerm().attributes(marked);
+    }
+
+    private LeaseSpec timed(Part part, int number) {
+        LeaseSpec derived = LeaseSpec.of(key(part, number)).ttl(spec.ttl()).margin(spec.margin());
+        derived = spec.heartbeatPeriod().map(derived::heartbeatPeriod).orElse(derived);
+        derived = spec.holder().map(derived::holder).orElse(derived);
+        return spec.isShortLived() ? derived.shortLived() : derived;
+    }
+
+    /** Adds what the application has said about waiting. */
+    LeaseSpec waiting(LeaseSpec derived) {
+        LeaseSpec told = derived.onHeldByOther(spec.onHeldByOther());
+        return spec.waitsOutDeadHolder() ? told.waitOutDeadHolder() : told;
+    }
+
+    /** The application gets the lease now: its minimum hold and its limit begin. Releases it if that fails. */
+    Lease begin(Lease lease) {
+        try {
+            lease.requireHeld(Duration.ZERO);
+            spec.atMostFor().ifPresent(lease::holdAtMostFor);
+            if (!spec.minimumHold().isZero()) {
+                lease.holdAtLeastFor(spec.minimumHold());
+            }
+            return lease;
+        } catch (RuntimeException e) {
+            lease.close();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.leasehold.recipe;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseLostException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leases of several keys: all or none, with one timeout.
+ *
+ * <pre>{@code
+ * try (LeaseSet both = LeaseSet.acquire(leases, List.of(LeaseSpec.of("account/7"), LeaseSpec.of("account/9")), timeout)) {
+ *     transfer(both.get("account/7").fence(), both.get("account/9").fence());
+ * }
+ * }</pre>
+ *
+ * <p>The keys are ordinary ones, and are acquired in the order of {@link String#compareTo}. So sets cannot deadlock, unless a caller holds other leases
+ * while it waits. The first keys are taken while later ones are awaited. Pass the gates in the same order, in one transaction.
+ *
+ * <p>Thread-safe.
+ */
+public final class LeaseSet implements AutoCloseable {
+
+    /** The most keys of one set. */
+    public static final int MAX_KEYS = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseSet.class);
+
+    private final List<Lease> leases;
+
+    private LeaseSet(List<Lease> leases) {
+        this.leases = List.copyOf(leases);
+    }
+
+    /**
+     * Waits until all keys are granted. Fails as {@link LeaseClient#acquire(LeaseSpec, Duration)} does, and has then released what it had.
+     *
+     * @param specs of 1 to {@value #MAX_KEYS} different keys, in any order
+     * @param timeout for all keys together; zero tries each once
+     * @throws IllegalArgumentException naming the value and the limit, or a key that occurs twice
+     * @throws LeaseHeldByOtherException if somebody else still holds one of the keys
+     */
+    public static LeaseSet acquire(LeaseClient client, Collection<LeaseSpec> specs, Duration timeout)
+            throws InterruptedException {
+        if (specs.isEmpty() || specs.size() > MAX_KEYS) {
+            throw new IllegalArgumentException("a set has " + specs.size() + " keys; there must be 1 to " + MAX_KEYS);
+        }
+        List<LeaseSpec> sorted =
+                specs.stream().sorted(Comparator.comparing(LeaseSpec::key)).toList();
+        for (int i = 1; i < sorted.size(); i++) {
+            if (sorted.get(i).key().equals(sorted.get(i - 1).key())) {
+                throw new IllegalArgumentException("the key '" + sorted.get(i).key() + "' is in the set twice");
+            }
+        }
+        Wait wait = new Wait(client, timeout);
+        return wait.retrying(() -> acquireInOrder(client, sorted, wait));
+    }
+
+    private static LeaseSet acquireInOrder(LeaseClient client, List<LeaseSpec> specs, Wait wait)
+            throws InterruptedException {
+        List<Lease> held = new ArrayList<>();
+        try {
+            boolean hasWaited = false;
+            for (LeaseSpec spec : specs) {
+                Optional<Lease> free = hasWaited || wait.left().isZero() ? Optional.empty() : client.tryAcquire(spec);
+                if (free.isEmpty() && !hasWaited && !wait.left().isZero()) {
+                    hasWaited = true;
+                    observe(client, specs.subList(held.size() + 1, specs.size()));
+                }
+                held.add(free.isPresent() ? free.get() : client.acquire(spec, wait.left()));
+            }
+            LeaseSet set = new LeaseSet(held);
+            set.requireHeld(Duration.ZERO);
+            return set;
+        } catch (InterruptedException | RuntimeException e) {
+            held.forEach(LeaseSet::dropMinimumHold);
+            new LeaseSet(held).close();
+            throw e;
+        }
+    }
+
+    /** If one dead holder has them all, their ttls then pass together, also where the store tells no ages. */
+    private static void observe(LeaseClient client, List<LeaseSpec> later) throws InterruptedException {
+        for (LeaseSpec spec : later) {
+            Optional<LeaseRecord> unused = client.inspect(spec.key());
+        }
+    }
+
+    /** No work has run under the lease. */
+    private static void dropMinimumHold(Lease lease) {
+        try {
+            lease.holdAtLeastFor(Duration.ZERO);
+        } catch (LeaseLostException e) {
+            LOG.debug("a lease of a set that failed was lost already", e);
+        }
+    }
+
+    /**
+     * The lease of one key.
+     *
+     * @throws IllegalArgumentException if the key is not in the set
+     */
+    public Lease get(String key) {
+        return leases.stream()
+                .filter(lease -> lease.key().equals(key))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("the key '" + key + "' is not in the set"));
+    }
+
+    /** All leases, in the order in which to pass their gates. */
+    public List<Lease> leases() {
+        return leases;
+    }
+
+    /** Whether each lease is held now. */
+    public boolean isHeld() {
+        return leases.stream().allMatch(Lease::isHeld);
+    }
+
+    /**
+     * Checks that each lease is held for that long.
+     *
+     * @throws LeaseLostException naming the first that is not
+     */
+    public void requireHeld(Duration minRemaining) {
+        leases.forEach(lease -> lease.requireHeld(minRemaining));
+    }
+
+    /** Releases all leases, the last one first, as {@link Lease#close} does. */
+    @Override
+    public void close() {
+        for (int i = leases.size() - 1; i >= 0; i--) {
+            leases.get(i).close();
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.leasehold.recipe;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.RecipeKey.Kind;
+import io.leasehold.recipe.RecipeKey.Part;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Many readers or one writer. Whoever has to wait does so in one queue, so neither readers nor writers starve.
+ *
+ * <pre>{@code
+ * ReadWriteLeases orders = ReadWriteLeases.of(leases, LeaseSpec.of("orders-db"));
+ * try (Lease read = orders.acquireRead(timeout)) {
+ *     rows = query();
+ *     read.requireHeld(Duration.ZERO);     // otherwise a writer may have changed the rows meanwhile
+ * }
+ * try (Lease write = orders.acquireWrite(timeout)) {
+ *     gate.write(write.fence(), () -> update());
+ * }
+ * }</pre>
+ *
+ * <p>All keys are derived from the name. A plain lease of the name itself excludes neither readers nor the writer. A read lease cannot be upgraded, and a
+ * thread that holds one must not wait for another: a writer in between would wait for it.
+ *
+ * <p>A reader takes a seat and then reads the writer's key. A writer takes that key and then reads the seats. So at least one sees the other.
+ *
+ * <p>Thread-safe. Keep one object for each name: it remembers which seats were free.
+ */
+public final class ReadWriteLeases {
+
+    /** The most read leases at one time. Further readers wait. */
+    public static final int MAX_READERS = Seats.MOST;
+
+    private final LeaseClient client;
+    private final DerivedKeys keys;
+    private final Seats seats;
+
+    /** Whether the last reader met a writer. Then the next one looks before it takes a seat in vain. */
+    private volatile boolean expectsWriter;
+
+    private ReadWriteLeases(LeaseClient client, LeaseSpec spec) {
+        this.client = client;
+        this.keys = new DerivedKeys(spec, Kind.READWRITE);
+        this.seats = new Seats(client, keys);
+    }
+
+    /**
+     * Names what is read and written. Sends nothing.
+     *
+     * @param spec its key is the name. All else holds for each lease; the term only for writers
+     * @throws IllegalArgumentException if the name has more than {@value RecipeKey#MAX_NAME_BYTES} bytes
+     */
+    public static ReadWriteLeases of(LeaseClient client, LeaseSpec spec) {
+        return new ReadWriteLeases(client, spec);
+    }
+
+    /** {@link #acquireRead(Duration)} without a timeout. */
+    public Lease acquireRead() throws InterruptedException {
+        return acquireRead(Wait.FOREVER);
+    }
+
+    /**
+     * Waits until no writer holds the lease or has waited longer. Fails as {@link LeaseClient#acquire(LeaseSpec, Duration)} does.
+     *
+     * @param timeout zero tries once
+     * @return check {@link Lease#requireHeld} after reading. Its fence is that of a seat, and orders no write
+     * @throws LeaseHeldByOtherException if a writer is still in front
+     */
+    public Lease acquireRead(Duration timeout) throws InterruptedException {
+        Wait wait = new Wait(client, timeout);
+        return wait.retrying(() -> {
+            Optional<Lease> atOnce = expectsWriter && hasWriter() ? Optional.empty() : readAtOnce();
+            expectsWriter = atOnce.isEmpty();
+            return keys.begin(atOnce.isPresent() ? atOnce.get() : readInTurn(wait));
+        });
+    }
+
+    private Optional<Lease> readAtOnce() throws InterruptedException {
+        Lease seat = seats.take(Map.of());
+        boolean isIn = false;
+        try {
+            isIn = !hasWriter();
+            return isIn ? Optional.of(seat) : Optional.empty();
+        } finally {
+            if (!isIn) {
+                seat.close();
+            }
+        }
+    }
+
+    /** Whether a writer holds the key or waits for it. */
+    private boolean hasWriter() throws InterruptedException {
+        return client.inspect(keys.key(Part.WRITER, 0))
+                .filter(record -> RecipeKey.isAtWork(record)
+                        || record.reservedFor().isPresent()
+                        || record.queue().stream()
+                                .anyMatch(waiter -> !waiter.attributes().containsKey(RecipeKey.PASSING)))
+                .isPresent();
+    }
+
+    private Lease readInTurn(Wait wait) throws InterruptedException {
+        try (Lease turn = client.acquire(keys.waiting(keys.forPassing(Part.WRITER, 0, Map.of())), wait.left())) {
+            Lease seat = seats.take(Map.of());
+            try {
+                turn.requireHeld(Duration.ZERO); // else a writer may have read the seats before this one was taken
+                return seat;
+            } catch (RuntimeException e) {
+                seat.close();
+                throw e;
+            }
+        }
+    }
+
+    /** {@link #acquireWrite(Duration)} without a timeout. */
+    public Lease acquireWrite() throws InterruptedException {
+        return acquireWrite(Wait.FOREVER);
+    }
+
+    /**
+     * Waits until all who came before have released their leases or are dead. Later readers wait meanwhile. Fails as
+     * {@link LeaseClient#acquire(LeaseSpec, Duration)} does.
+     *
+     * @param timeout zero tries once
+     * @return pass its fence to the gate with each write
+     * @throws LeaseHeldByOtherException if a writer or a reader is still in front
+     */
+    public Lease acquireWrite(Duration timeout) throws InterruptedException {
+        Wait wait = new Wait(client, timeout);
+        return wait.retrying(() -> {
+            Lease writer = client.acquire(keys.waiting(keys.forWork(Part.WRITER, 0, Map.of())), wait.left());
+            try {
+                // all seats were read a moment ago, so the ttls of dead readers pass together
+                for (LeaseRecord reader : seats.taken()) {
+                    client.acquire(keys.waiting(seats.passing(reader)), wait.left())
+                            .close();
+                }
+            } catch (InterruptedException | RuntimeException e) {
+                writer.close();
+                throw e;
+            }
+            return keys.begin(writer);
+        });
+    }
+}

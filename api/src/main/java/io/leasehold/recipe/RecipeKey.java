@@ -1,0 +1,106 @@
+package io.leasehold.recipe;
+
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * One of the keys that a recipe derives from its name, such as {@code exports/~permits/permit-2}. Tools use this to show a recipe as one thing.
+ *
+ * @param name the key of the recipe's spec
+ * @param number tells the keys of one part apart; 0 if the part has only one
+ */
+public record RecipeKey(String name, Kind kind, Part part, int number) {
+
+    /** The longest name of a recipe, in UTF-8 bytes. The rest of a key is left for what is derived. */
+    public static final int MAX_NAME_BYTES = LeaseSpec.MAX_KEY_BYTES - 32;
+
+    /** The attribute with the number of permits or partitions that a holder counts on. */
+    static final String COUNT = "leasehold.count";
+
+    /** The attribute of a lease under which no work runs. Its holder only passes through, or frees what a dead holder has left. */
+    static final String PASSING = "leasehold.passing";
+
+    private static final Pattern FORM = Pattern.compile(
+            "(.+)/~(group|partitions|permits|readwrite)/(seat|size|permit|queue|writer|partition|view)-(0|[1-9][0-9]{0,3})",
+            Pattern.DOTALL);
+
+    /** The recipes that derive keys. */
+    public enum Kind {
+        /** {@link LeaseGroup} */
+        GROUP,
+        /** {@link Partitions} */
+        PARTITIONS,
+        /** {@link Permits} */
+        PERMITS,
+        /** {@link ReadWriteLeases} */
+        READWRITE
+    }
+
+    /** What a key is for. */
+    public enum Part {
+        /** Held by a member of a group, a worker or a reader. */
+        SEAT,
+        /** Its record says that the seats were doubled so many times. */
+        SIZE,
+        /** Held by whoever has a permit. */
+        PERMIT,
+        /** Held by the first who waits for a permit. The others wait for this key. */
+        QUEUE,
+        /** Held by the writer. Readers and writers who wait, wait for this key. */
+        WRITER,
+        /** Held by the owner of a partition. */
+        PARTITION,
+        /** Its record has a digest of the workers. */
+        VIEW
+    }
+
+    /** Takes a key apart. Empty if no recipe has derived it. */
+    public static Optional<RecipeKey> parse(String key) {
+        if (!key.contains("/~")) {
+            return Optional.empty();
+        }
+        Matcher parts = FORM.matcher(key);
+        return parts.matches()
+                ? Optional.of(new RecipeKey(
+                        parts.group(1),
+                        Kind.valueOf(parts.group(2).toUpperCase(Locale.ROOT)),
+                        Part.valueOf(parts.group(3).toUpperCase(Locale.ROOT)),
+                        Integer.parseInt(parts.group(4))))
+                : Optional.empty();
+    }
+
+    /** Whether the record names a lease under which work may run: not one that a recipe holds for a moment for its own ends. */
+    public static boolean isAtWork(LeaseRecord record) {
+        return record.namesLease() && !record.attributes().containsKey(PASSING);
+    }
+
+    /** The number of permits or partitions that the last holder of this record counted on. Empty if it does not tell. */
+    public static OptionalInt countIn(LeaseRecord record) {
+        String count = record.attributes().getOrDefault(COUNT, "");
+        return count.matches("[0-9]{1,9}") ? OptionalInt.of(Integer.parseInt(count)) : OptionalInt.empty();
+    }
+
+    static void requireName(String name) {
+        int bytes = name.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > MAX_NAME_BYTES) {
+            throw new IllegalArgumentException(
+                    "the name of a recipe has " + bytes + " UTF-8 bytes; the limit is " + MAX_NAME_BYTES);
+        }
+    }
+
+    /** What all keys of the recipe begin with, without the last slash: {@code exports/~permits}. */
+    public String recipe() {
+        return name + "/~" + kind.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The key as the store has it. */
+    public String key() {
+        return recipe() + "/" + part.name().toLowerCase(Locale.ROOT) + "-" + number;
+    }
+}

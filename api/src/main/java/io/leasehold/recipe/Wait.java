@@ -1,0 +1,84 @@
+package io.leasehold.recipe;
+
+import io.leasehold.Durations;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseLostException;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseUnavailableException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/** The one timeout of a call that takes several steps, on the client's clock. */
+final class Wait {
+
+    static final Duration FOREVER = Duration.ofDays(36_500);
+
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+
+    private final LeaseClient client;
+    private final Duration timeout;
+    private final long start;
+
+    /** What blocks, and leaves nothing behind if it throws. */
+    interface Step<T> {
+        T run() throws InterruptedException;
+    }
+
+    Wait(LeaseClient client, Duration timeout) {
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; the least is zero");
+        }
+        this.client = client;
+        this.timeout = Durations.min(timeout, FOREVER);
+        this.start = client.clock().nanoTime();
+    }
+
+    Duration passed() {
+        return Duration.ofNanos(client.clock().nanoTime() - start);
+    }
+
+    /** Zero when the time is over. A request is then still tried once. */
+    Duration left() {
+        return Durations.max(Duration.ZERO, timeout.minus(passed()));
+    }
+
+    /** Repeats a step until the time is over while the back end does not answer, or while leases are lost before the application has them. */
+    <T> T retrying(Step<T> step) throws InterruptedException {
+        for (Duration pause = FIRST_PAUSE; ; pause = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE)) {
+            try {
+                return step.run();
+            } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
+                if (left().isZero()) {
+                    throw e;
+                }
+            } catch (LeaseLostException e) {
+                if (left().isZero()) {
+                    throw new LeaseUnavailableException("nothing is held, because " + e.getMessage(), e);
+                }
+            }
+            await(timer(Durations.min(pause, left())));
+        }
+    }
+
+    /** Completes after that time. Whoever completes it earlier ends the pause. */
+    CompletableFuture<Void> timer(Duration pause) {
+        return client.schedule(() -> {}, pause);
+    }
+
+    /**
+     * Blocks until a {@link #timer} completes.
+     *
+     * @throws IllegalStateException if the client closes
+     */
+    static void await(CompletableFuture<Void> delay) throws InterruptedException {
+        try {
+            delay.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the client is closed", e);
+        } finally {
+            delay.cancel(false);
+        }
+    }
+}

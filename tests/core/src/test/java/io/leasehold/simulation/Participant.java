@@ -1,0 +1,97 @@
+package io.leasehold.simulation;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+
+/** A process that uses a recipe. Its client blocks in virtual time, and it can be paused between any two calls of the recipe. */
+final class Participant {
+
+    private static final Set<String> REQUESTS = Set.of("acquire", "tryAcquire", "inspect");
+
+    final Node node;
+    final LeaseClient client;
+    private final RecipeWorld recipes;
+    private final World world;
+    private final Map<Object, Object> oldReads = new HashMap<>();
+    int turns;
+
+    Participant(RecipeWorld recipes, Node node) {
+        this.recipes = recipes;
+        this.world = recipes.world;
+        this.node = node;
+        this.client = (LeaseClient) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {LeaseClient.class},
+                (proxy, method, with) -> call(method, with));
+    }
+
+    private Object call(Method method, Object[] with) throws Throwable {
+        String name = method.getName();
+        if (REQUESTS.contains(name) && world.chance.of(recipes.pausesBetweenCalls)) {
+            world.count("pauses between calls");
+            node.machine.pause(world.scenario.ttl * world.chance.among(0.02, 0.1, 1.6));
+            pass(0);
+        }
+        if (name.equals("acquire")) {
+            return join(node.client.acquireAsync((LeaseSpec) with[0], (Duration) with[1]));
+        } else if (name.equals("schedule")) {
+            return virtual(node.client.schedule((Runnable) with[0], (Duration) with[1]));
+        } else if (name.equals("inspect") && recipes.hasOldReads) {
+            Object now = node.client.inspect((String) with[0]);
+            Object old = oldReads.put(with[0], now);
+            return old == null ? now : old;
+        }
+        try {
+            return method.invoke(node.client, with);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+
+    private Lease join(CompletableFuture<Lease> lease) throws Throwable {
+        await(lease);
+        try {
+            return lease.join();
+        } catch (CompletionException e) {
+            throw e.getCause();
+        }
+    }
+
+    private CompletableFuture<Void> virtual(CompletableFuture<Void> real) {
+        CompletableFuture<Void> virtual = new CompletableFuture<>() {
+            @Override
+            public Void get() throws InterruptedException, ExecutionException {
+                await(this);
+                return super.get();
+            }
+        };
+        CompletableFuture<Void> unused = real.whenComplete((done, error) -> {
+            boolean unusedToo = error == null ? virtual.complete(null) : virtual.completeExceptionally(error);
+        });
+        unused = virtual.whenComplete((done, error) -> real.cancel(false));
+        return virtual;
+    }
+
+    private void await(CompletableFuture<?> future) {
+        world.time.await(wake -> {
+            CompletableFuture<?> unused =
+                    future.whenComplete((value, error) -> world.time.after(0, () -> node.machine.whenAwake(wake)));
+        });
+    }
+
+    /** Works, or rests. Never returns after a crash. */
+    void pass(double seconds) {
+        world.time.await(wake -> world.time.after(seconds, () -> node.machine.whenAwake(wake)));
+    }
+}

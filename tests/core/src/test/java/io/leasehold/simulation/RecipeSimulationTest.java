@@ -1,0 +1,154 @@
+package io.leasehold.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.recipe.SimulatedRecipes;
+import io.leasehold.simulation.RecipeWorld.Use;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Plays the recipes in seeded worlds with faults. Each control is a recipe with one mistake, which some seed must show. */
+class RecipeSimulationTest {
+
+    private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
+
+    /** A twentieth as many as for single leases. */
+    private static final long SEEDS =
+            Math.max(1, Long.getLong("leasehold.seeds", System.getProperty("leasehold.seed") == null ? 200 : 1) / 20);
+
+    private static final long CONTROL_SEEDS = 300;
+
+    enum Recipe {
+        GROUP,
+        PARTITIONS,
+        PERMITS,
+        READ_WRITE,
+        SETS;
+
+        Use use(RecipeWorld recipes) {
+            return switch (this) {
+                case GROUP -> RecipeUses.group(recipes);
+                case PARTITIONS -> new PartitionsUse(recipes, (int) recipes.world.chance.among(2, 7, 32));
+                case PERMITS -> RecipeUses.permits(recipes);
+                case READ_WRITE -> RecipeUses.readWrite(recipes);
+                case SETS -> RecipeUses.sets(recipes);
+            };
+        }
+    }
+
+    enum Control {
+        READER_LOOKS_BEFORE_IT_SITS(
+                Recipe.READ_WRITE,
+                Check.TWO_HOLDERS,
+                "ReadWriteLeases",
+                "Lease seat = seats.take(Map.of()); boolean isIn = false; try { isIn = !hasWriter();",
+                "boolean isIn = !hasWriter(); Lease seat = seats.take(Map.of()); try {"),
+        READER_DOES_NOT_CHECK_ITS_TURN(
+                Recipe.READ_WRITE, Check.TWO_HOLDERS, "ReadWriteLeases", "turn.requireHeld(Duration.ZERO);", ""),
+        WRITER_IS_A_PLAIN_LEASE(
+                Recipe.READ_WRITE,
+                Check.TWO_HOLDERS,
+                "ReadWriteLeases",
+                "seats.taken()",
+                "java.util.List.<LeaseRecord>of()"),
+        SIZE_NOT_PUBLISHED(Recipe.READ_WRITE, Check.TWO_HOLDERS, "Seats", "if (doublings == 0 ||", "if (true ||"),
+        SIZE_CAN_BE_FORGOTTEN(
+                Recipe.GROUP, Check.UNNOTICED, "Seats", "seat.token().term());", "seat.token().term() - 1);"),
+        SEARCH_STOPS_AT_A_MISSING_SEAT(
+                Recipe.GROUP,
+                Check.UNNOTICED,
+                "Seats",
+                "seat < FIRST << doublings;",
+                "seat < FIRST << doublings && client.inspect(keys.key(Part.SEAT, seat)).isPresent();"),
+        ONE_PERMIT_TOO_MANY(
+                Recipe.PERMITS, Check.TWO_HOLDERS, "Permits", "slots.take(0, count,", "slots.take(0, count + 1,"),
+        SET_IN_THE_ORDER_OF_THE_CALLER(
+                Recipe.SETS, Check.RECOVERY, "LeaseSet", ".sorted(Comparator.comparing(LeaseSpec::key))", ""),
+        SET_NOT_CHECKED_IN_THE_END(Recipe.SETS, Check.LOSS, "LeaseSet", "set.requireHeld(Duration.ZERO);", ""),
+        PARTITION_RELEASED_BEFORE_ITS_WORK_ENDS(
+                Recipe.PARTITIONS,
+                Check.TWO_HOLDERS,
+                "Partitions",
+                "listener.onRevoked(partition, lease);",
+                "lease.close(); listener.onRevoked(partition, lease);"),
+        NOBODY_WATCHES_THE_NEXT_WORKER(Recipe.PARTITIONS, Check.RECOVERY, "Workers", "|| !isNextOneAlive()", "");
+
+        final Recipe recipe;
+        final Check check;
+        final String file;
+        final String right;
+        final String wrong;
+
+        Control(Recipe recipe, Check check, String type, String right, String wrong) {
+            this.recipe = recipe;
+            this.check = check;
+            this.file = "recipe/" + type + ".java";
+            this.right = right;
+            this.wrong = wrong;
+        }
+    }
+
+    private static World play(Recipe recipe, long seed, RecipeCode code, Consumer<RecipeWorld> change) {
+        RecipeWorld recipes = RecipeWorld.of(seed, code);
+        change.accept(recipes);
+        return recipes.play(recipe.use(recipes));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noSeedBreaksAPromise(Recipe recipe) {
+        Map<String, Long> counts = new TreeMap<>();
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            World world = play(recipe, seed, new SimulatedRecipes(), recipes -> {});
+            assertThat(world.failures).as("seed %d: %s", seed, world.scenario).isEmpty();
+            world.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
+        }
+        System.out.printf("%s, %d seeds from %d: %s%n", recipe, SEEDS, FIRST_SEED, counts);
+        if (SEEDS >= 10) {
+            assertThat(counts).containsKeys("crashes", "pauses between calls", "raised terms", "records deleted");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void eachControlFitsTheCode(Control control) throws IOException {
+        assertThat(Builds.mutatedSource(control.file, control.right, control.wrong))
+                .contains(control.wrong);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void eachControlIsCaught(Control control, @TempDir Path directory) throws IOException {
+        RecipeCode code = Builds.mutatedRecipes(control.file, control.right, control.wrong, directory);
+        requireCaught(control.name(), control.check, seed -> play(control.recipe, seed, code, recipes -> {}));
+    }
+
+    @Test
+    void aStoreWithOldReadsIsCaught() {
+        requireCaught(
+                "old reads",
+                Check.TWO_HOLDERS,
+                seed -> play(Recipe.READ_WRITE, seed, new SimulatedRecipes(), recipes -> recipes.hasOldReads = true));
+    }
+
+    private static void requireCaught(String control, Check check, Function<Long, World> play) {
+        long seed = 1;
+        while (seed <= CONTROL_SEEDS && !play.apply(seed).failures.containsKey(check)) {
+            seed++;
+        }
+        System.out.printf("%s: seed %d%n", control, seed);
+        assertThat(seed)
+                .as("the first seed that shows %s as %s", control, check)
+                .isLessThanOrEqualTo(CONTROL_SEEDS);
+    }
+}
