@@ -145,7 +145,7 @@ class DisconnectionTest {
         await().until(() -> changes.get() > 0 && chances.get() > 0);
         int atFirst = changes.get();
         client.release(client.acquire("awaited")); // the first record that is published has nothing to be compared with
-        await().until(() -> changes.get() == atFirst + 3); // the new record, its grant, its release
+        await().until(() -> changes.get() == atFirst + 2); // the grant, which creates the record, and its release
         int before = chances.get();
         int watched = changes.get();
         LeaseGuard guard = client.acquire("awaited");
