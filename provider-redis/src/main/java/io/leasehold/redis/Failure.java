@@ -35,6 +35,8 @@ final class Failure extends Exception {
     /** The server runs, and takes no commands or connections for now. */
     private static final Pattern BUSY = Pattern.compile("(?s)(LOADING|BUSY|ERR max number of clients) .*");
 
+    private static final String CLOSED_BEFORE_HANDSHAKE = "RedisHandshakeHandler not registered";
+
     private static final Pattern WRONG_LOGIN = Pattern.compile("(?s)(WRONGPASS|NOAUTH|NOPERM) .*");
 
     /** The script lacks a right. It has changed nothing, because only its first write can fail. */
@@ -121,9 +123,9 @@ final class Failure extends Exception {
                 error instanceof RedisException && pattern.matcher(text(error)).matches());
     }
 
-    /** Whether the server has said that it is not ready. */
+    /** Whether the server has said that it is not ready. One that has too many clients may close the connection before the driver can read that. */
     boolean isOfBusyServer() {
-        return hasMessage(BUSY);
+        return hasMessage(BUSY) || causes().anyMatch(error -> CLOSED_BEFORE_HANDSHAKE.equals(error.getMessage()));
     }
 
     /** Whether surely nothing changed, and the same request may succeed in a moment, at this server or another one. */

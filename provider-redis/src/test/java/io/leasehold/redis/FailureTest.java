@@ -103,4 +103,12 @@ class FailureTest {
         assertThat(new Failure(new RedisCommandExecutionException("OOM command")).isWorthAnotherTry())
                 .isFalse();
     }
+
+    @Test
+    void aConnectionThatIsClosedBeforeItsHandshakeIsOfABusyServer() {
+        Throwable closed = new IllegalStateException("RedisHandshakeHandler not registered");
+        assertThat(Failure.notSent(new RedisConnectionException("Unable to connect", closed))
+                        .isOfBusyServer())
+                .isTrue();
+    }
 }
