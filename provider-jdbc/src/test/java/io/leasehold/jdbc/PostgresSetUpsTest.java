@@ -140,7 +140,8 @@ class PostgresSetUpsTest {
         try (SqlServer pooler = SqlServer.pgBouncer(ofPooler, server, mode);
                 LeaseClient one = LeaseClient.open(pooler.url());
                 LeaseClient two = LeaseClient.open(pooler.url());
-                Connection application = DriverManager.getConnection(pooler.url());
+                // as any application behind such a pooler: the driver would prepare COMMIT in one session only
+                Connection application = DriverManager.getConnection(pooler.url() + "&prepareThreshold=0");
                 Statement statement = application.createStatement()) {
             assertThat(one.traits().capabilities().contains(Capability.PUSH_WATCH))
                     .isEqualTo(listens);
