@@ -259,7 +259,9 @@ final class MemberMetrics {
 
     /** One method carries all commands, so it says which one this thread serves. */
     static void serves(Command command) {
-        REQUEST.get().kind = command.getKindCase().name();
+        // the alert for slow writes covers first grants too
+        Command.KindCase kind = command.hasCreate() ? Command.KindCase.PUT : command.getKindCase();
+        REQUEST.get().kind = kind.name();
     }
 
     /** Measures a letter of a stream as one that comes by itself. The result is told whether it was answered. */

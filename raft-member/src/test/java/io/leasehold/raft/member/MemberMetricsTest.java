@@ -121,7 +121,10 @@ class MemberMetricsTest {
         assertThat(value(page, "leasehold_raft_leading")).isEqualTo(1);
         assertThat(value(page, "leasehold_raft_ready")).isEqualTo(1);
         assertThat(value(page, "leasehold_raft_voters")).isEqualTo(2);
-        assertThat(value(page, "leasehold_raft_keys")).isEqualTo(1);
+        assertThat(value(page, "leasehold_raft_keys"))
+                .as("the key, and the record of the cleanup")
+                .isEqualTo(2);
+        assertThat(page).doesNotContain("kind=\"create\"");
         assertThat(value(page(0), "leasehold_raft_connections") + value(page(1), "leasehold_raft_connections"))
                 .as("connections between the members")
                 .isPositive();
