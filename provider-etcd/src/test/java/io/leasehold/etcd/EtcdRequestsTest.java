@@ -86,9 +86,11 @@ class EtcdRequestsTest {
     }
 
     @Test
-    void theFirstAcquireOfANewKeyCostsTwoRequestsMore() throws Exception {
+    void aNewKeyIsOneConditionalWriteOnceTheClientKnowsTheFloor() throws Exception {
+        release(grant(provider, "first", 0));
+        log.sinceLast();
         LeaseGuard guard = grant(provider, "fresh", 0);
-        assertThat(log.sinceLast()).containsExactly("Range", "Txn", "Range", "Txn");
+        assertThat(log.sinceLast()).containsExactly("Txn");
         release(guard);
         log.sinceLast();
         try (WriteLeaseProvider other = EtcdLeases.using(client).open()) {
