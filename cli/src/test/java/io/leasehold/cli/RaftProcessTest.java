@@ -89,7 +89,7 @@ class RaftProcessTest {
         assertThat(token(group, "1").out()).isEqualTo("00000000000000000001-00000000000000000001\n");
         assertThat(Invocation.of("raft", "status", "--provider", group, "--wait", "1m")
                         .out())
-                .containsPattern("n1 +127.0.0.1:[0-9]+ +leading +0 +1 +-");
+                .containsPattern("n1 +127.0.0.1:[0-9]+ +leading +0 +2 +-"); // the key, and the record of the cleanup
         assertThat(Invocation.of("raft", "status", "--provider", group, "--json")
                         .out())
                 .contains("\"state\":\"leading\"", "\"address\":\"127.0.0.1:");
