@@ -329,6 +329,7 @@ final class Benchmarks implements Callable<Integer> {
         SuiteRun run = new SuiteRun(suite, isQuick, withBaselines, limit);
         run.afterEachWorkload(result -> ChildJvm.save(result, directory));
         LockBenchmarks.all(run, withBaselines ? Contender.all(uri) : Contender.libraries(uri));
+        RecipeBenchmarks.all(run, uri);
         Runtime.getRuntime().halt(0); // the threads of a rival may still run
     }
 

@@ -33,10 +33,11 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
         return new Contender("leasehold", Role.OURS, uri, true, ttl -> {
             LockClient client = lockClient(LeaseClient.open(uri), ttl);
             ShortLivedClients shortLived = new ShortLivedClients(uri, ttl);
-            return new LockClient(client.library(), client.attempt(), Optional.of(shortLived::open), () -> {
-                client.close();
-                shortLived.close();
-            });
+            return new LockClient(
+                    client.library(), client.attempt(), Optional.of(shortLived::open), Optional.empty(), () -> {
+                        client.close();
+                        shortLived.close();
+                    });
         });
     }
 

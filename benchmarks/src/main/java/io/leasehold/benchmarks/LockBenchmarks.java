@@ -28,7 +28,7 @@ record LockBenchmarks(Sampler sampler) {
 
     private static final Duration SPAN_OF_ONE = Duration.ofMillis(150);
     private static final Duration SPAN_OF_MANY = Duration.ofMillis(400);
-    private static final WarmUp SHORT_WARM_UP = new WarmUp(2, 5);
+    static final WarmUp SHORT_WARM_UP = new WarmUp(2, 5);
 
     /** Runs all workloads on a server, also those with waiters. Baselines take part only where they can write the same keys again and again. */
     static void all(SuiteRun run, List<Contender> contenders) throws InterruptedException {
@@ -63,7 +63,7 @@ record LockBenchmarks(Sampler sampler) {
                         sampler,
                         contenders,
                         (contender, clients, key) -> time(
-                                Workload.SAME_KEY,
+                                Workload.SAME_KEY.title,
                                 step -> clients.get(0).acquire(key).release()));
     }
 
@@ -74,7 +74,7 @@ record LockBenchmarks(Sampler sampler) {
                         sampler,
                         contenders,
                         (contender, clients, key) -> time(
-                                Workload.OTHER_CLIENTS_KEY,
+                                Workload.OTHER_CLIENTS_KEY.title,
                                 step -> clients.get(step % 2).acquire(key).release()));
     }
 
@@ -85,7 +85,7 @@ record LockBenchmarks(Sampler sampler) {
                 return List.of();
             }
             Held held = clients.get(1).acquire(key);
-            List<Sample> samples = time(Workload.REFUSED, step -> {
+            List<Sample> samples = time(Workload.REFUSED.title, step -> {
                 if (clients.get(0).attempt().orElseThrow().isGranted(key)) {
                     throw new IllegalStateException(contender.name() + " granted a key that is held");
                 }
@@ -96,13 +96,13 @@ record LockBenchmarks(Sampler sampler) {
     }
 
     /** Repeats a step on this thread for a while. The step gets its number. */
-    private static List<Sample> time(Workload workload, Callers.Task step) throws Exception {
+    static List<Sample> time(String work, Callers.Task step) throws Exception {
         long start = System.nanoTime();
         int done = 0;
         do {
             step.run(done++);
         } while (System.nanoTime() - start < SPAN_OF_ONE.toNanos());
-        return List.of(new Sample(workload.title, "us", (System.nanoTime() - start) / 1e3 / done));
+        return List.of(new Sample(work, "us", (System.nanoTime() - start) / 1e3 / done));
     }
 
     /** Each key is used once. The time of a round includes the deletions that a library has put off. */

@@ -11,18 +11,27 @@ import java.util.concurrent.Callable;
  * @param library acquires a key
  * @param attempt tries a key once; empty if the library cannot
  * @param shortLived opens a client for keys that are used once; empty if the library treats them as all others
+ * @param reader acquires a key for reading, while {@code library} does so for writing; empty if this kind of lock has no readers
  * @param connection ends the client
  */
 record LockClient(
-        Acquire library, Optional<Attempt> attempt, Optional<Callable<LockClient>> shortLived, Closeable connection)
+        Acquire library,
+        Optional<Attempt> attempt,
+        Optional<Callable<LockClient>> shortLived,
+        Optional<Acquire> reader,
+        Closeable connection)
         implements Closeable {
 
     LockClient(Acquire library, Closeable connection) {
-        this(library, Optional.empty(), Optional.empty(), connection);
+        this(library, Optional.empty(), Optional.empty(), Optional.empty(), connection);
     }
 
     LockClient(Acquire library, Attempt attempt, Closeable connection) {
-        this(library, Optional.of(attempt), Optional.empty(), connection);
+        this(library, Optional.of(attempt), Optional.empty(), Optional.empty(), connection);
+    }
+
+    static LockClient readWrite(Acquire reader, Acquire writer, Closeable connection) {
+        return new LockClient(writer, Optional.empty(), Optional.empty(), Optional.of(reader), connection);
     }
 
     /** How a library tries a key without waiting. */

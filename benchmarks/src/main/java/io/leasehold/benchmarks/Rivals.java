@@ -49,10 +49,7 @@ final class Rivals {
     /** Sets no lease time, so Redisson's watchdog keeps the lock alive. */
     private static Opener redisson(String uri, BiFunction<RedissonClient, String, RLock> kind) {
         return ttl -> {
-            Config config = new Config();
-            config.useSingleServer().setAddress(uri);
-            config.setLockWatchdogTimeout(ttl.toMillis());
-            RedissonClient client = Redisson.create(config);
+            RedissonClient client = redissonClient(uri, ttl);
             return new LockClient(
                     key -> {
                         RLock lock = kind.apply(client, key);
@@ -63,6 +60,13 @@ final class Rivals {
                     key -> kind.apply(client, key).tryLock(),
                     client::shutdown);
         };
+    }
+
+    static RedissonClient redissonClient(String uri, Duration ttl) {
+        Config config = new Config();
+        config.useSingleServer().setAddress(uri);
+        config.setLockWatchdogTimeout(ttl.toMillis());
+        return Redisson.create(config);
     }
 
     /** Releases each lock before its lease ends. These are the fewest requests that jetcd allows. */

@@ -77,7 +77,7 @@ final class SuiteRun {
         afterEachWorkload.accept(result());
     }
 
-    /** Runs {@link LockBenchmarks#all} on a server in a JVM of its own, which has compiled nothing for other servers. */
+    /** Runs {@link LockBenchmarks#all} and {@link RecipeBenchmarks#all} on a server in a JVM of its own, which has compiled nothing for other servers. */
     void measureLocksInChildJvm(String uri) throws IOException {
         Run child = ChildJvm.runOf(
                 "locks",

@@ -31,11 +31,11 @@ final class Suites {
 
     /** What {@code ./benchmark} runs without options. */
     static final List<Suite> PLAIN = List.of(
-            server("redis", 90, MANY_KEYS),
+            server("redis", 130, MANY_KEYS),
             server("postgresql", 115, FEWER_KEYS),
             server("mariadb", 120, FEWER_KEYS),
             server("etcd", 90, MANY_KEYS),
-            server("zookeeper", 90, MANY_KEYS),
+            server("zookeeper", 130, MANY_KEYS),
             server("dynamodb", 110, FEWER_KEYS),
             new Suite("raft-etcd", 220, Suites::raftBesideEtcd),
             new Suite("s3", 50, run -> locks(run, "s3")),
@@ -43,7 +43,7 @@ final class Suites {
             withoutServer("local", 35, JvmBenchmarks::local));
 
     private static final List<Suite> ON_REQUEST = List.of(
-            server("redis-fsync", 90, MANY_KEYS),
+            server("redis-fsync", 130, MANY_KEYS),
             new Suite("etcd-3", 90, run -> locks(run, "etcd-3")),
             new Suite("jvm", 40, run -> run.measure("isHeld()", () -> JvmBenchmarks.isHeld(run.sampler()))),
             new Suite("raft", 120, run -> raftLeader(run, 1)),

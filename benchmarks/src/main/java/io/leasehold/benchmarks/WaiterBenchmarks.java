@@ -74,7 +74,7 @@ record WaiterBenchmarks(Sampler sampler) {
     }
 
     /** Counts the grants of each client, and those that follow the grant of another client. */
-    private static final class HandOvers {
+    static final class HandOvers {
         private final long[] grants;
         private int last = -1;
         private long count;
@@ -95,9 +95,13 @@ record WaiterBenchmarks(Sampler sampler) {
             return count;
         }
 
+        synchronized long total() {
+            return LongStream.of(grants).sum();
+        }
+
         /** Jain's index: 1 if all clients got the same number of grants, 1/n if one of n got all. */
         synchronized double fairness() {
-            double sum = LongStream.of(grants).sum();
+            double sum = total();
             double squares = LongStream.of(grants)
                     .mapToDouble(each -> (double) each * each)
                     .sum();
