@@ -6,11 +6,14 @@ import io.leasehold.Lease;
 import io.leasehold.recipe.SimulatedRecipes;
 import io.leasehold.simulation.RecipeCode.Acquire;
 import io.leasehold.simulation.Scenario.Notifies;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,11 +22,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RecipeSchedulesTest {
 
     private static final Duration HOUR = Duration.ofHours(1);
+    private static final List<String> TEN = List.of("a", "b", "c", "d", "e", "f", "g", "h", "i", "j");
 
     private final Scenario scenario = new Scenario();
     private final RecipeWorld recipes = new RecipeWorld(scenario, new Chance(1), new SimulatedRecipes());
     private final World world = recipes.world;
     private final List<String> served = new ArrayList<>();
+
+    /** The build that gives out permits. A control replaces it. */
+    private RecipeCode permits = recipes.code;
 
     private void play(Runnable script) {
         assertThat(world.play(script).failures).isEmpty();
@@ -50,7 +57,7 @@ class RecipeSchedulesTest {
     }
 
     private Acquire permit(Participant process) {
-        return recipes.code.permits(process.client, recipes.spec, 2);
+        return permits.permits(process.client, recipes.spec, 2);
     }
 
     private Acquire read(Participant process) {
@@ -64,12 +71,28 @@ class RecipeSchedulesTest {
     @ParameterizedTest
     @EnumSource
     void permitsAreServedInOrder(Notifies notifies) {
+        serveTenWithTwoPermits(notifies);
+        assertThat(served).isEqualTo(TEN);
+    }
+
+    /** The control of the test above. */
+    @ParameterizedTest
+    @EnumSource
+    void permitsWithoutAQueueAreServedOutOfOrder(Notifies notifies, @TempDir Path directory) throws IOException {
+        permits = Builds.mutatedRecipes(
+                "recipe/Permits.java",
+                "Lease first = client.acquire(inQueue, wait.left()); try { return awaitFreePermit(); } finally { first.close(); }",
+                "return awaitFreePermit();",
+                directory);
+        serveTenWithTwoPermits(notifies);
+        assertThat(served).containsExactlyInAnyOrderElementsOf(TEN).isNotEqualTo(TEN);
+    }
+
+    private void serveTenWithTwoPermits(Notifies notifies) {
         scenario.notifies = notifies;
         play(() -> {
-            List<String> names = List.of("a", "b", "c", "d", "e", "f", "g", "h", "i", "j");
-            names.forEach(name -> take(name, 1.7, this::permit));
-            recipes.require("all are served", 20, () -> served.size() == names.size());
-            assertThat(served).isEqualTo(names);
+            TEN.forEach(name -> take(name, 1.7, this::permit));
+            recipes.require("all are served", 20, () -> served.size() == TEN.size());
         });
     }
 
