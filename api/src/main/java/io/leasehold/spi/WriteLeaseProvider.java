@@ -72,7 +72,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException;
 
     /**
-     * Reads the record and changes nothing (rule 1.4).
+     * Reads the record and changes nothing (rule 1.4). The answer shows everything that was answered to any client before the call (rule 16.1).
      *
      * @return empty if the key was never used
      * @throws LeaseUnavailableException if no answer came

@@ -3,6 +3,7 @@ package io.leasehold.jdbc;
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.LeaseProviderFixture;
 import io.leasehold.tck.LeaseProviderTck;
+import java.util.List;
 
 /** The kit on a database in the memory of this JVM. It takes seconds, because no clock but the clients' counts. */
 class JdbcH2TckTest extends LeaseProviderTck {
@@ -32,6 +33,12 @@ class JdbcH2TckTest extends LeaseProviderTck {
             @Override
             public KitTime time() {
                 return time;
+            }
+
+            /** The first connection loads every driver on the class path. */
+            @Override
+            public List<String> sharedThreads() {
+                return List.of("mysql-cj-abandoned-connection-cleanup");
             }
 
             @Override

@@ -47,7 +47,8 @@ final class ConcurrentStart {
         return THREADS.submit(task);
     }
 
-    private static <T> T result(Future<T> ended) {
+    /** Throws the failure of a task that has ended. */
+    static <T> T result(Future<T> ended) {
         try {
             return ended.get();
         } catch (ExecutionException e) {

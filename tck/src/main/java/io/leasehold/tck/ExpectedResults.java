@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -86,7 +87,7 @@ final class ExpectedResults {
 
     /**
      * Fails if the page is not what this run shows. Does nothing if there is no directory for pages, if a rule failed, or if the run
-     * left out some of the tests.
+     * left out some of the tests. The page may lack a rule that passed, so that a new rule fails no provider that keeps it.
      */
     void checkPage(TckReport report) throws IOException {
         Optional<Path> directory = settings.apply(DIRECTORY)
@@ -99,9 +100,12 @@ final class ExpectedResults {
         }
         Path file = directory.get().resolve(variant(test) + ".md").normalize();
         String committed = Files.exists(file) ? Files.readString(file) : "";
-        String page = page(report);
         boolean isWanted = settings.apply(MODE).equals(Optional.of("write"));
-        if (isWanted || committed.isEmpty()) {
+        boolean isWritten = isWanted || committed.isEmpty();
+        String page = page(
+                report,
+                rule -> isWritten || rule.outcome() != Outcome.PASSED || committed.contains("\n| " + rule.id() + " |"));
+        if (isWritten) {
             Files.writeString(file, page);
         }
         if (!isWanted && committed.isEmpty()) {
@@ -147,9 +151,9 @@ final class ExpectedResults {
     }
 
     /** Has nothing that differs from run to run. The rules for stores are left out: all of them passed, or there is no page. */
-    private String page(TckReport report) {
+    private String page(TckReport report, Predicate<TckReport.Rule> isShown) {
         List<TckReport.Rule> rules = report.rules().stream()
-                .filter(rule -> rule.side() != Side.STORE)
+                .filter(rule -> rule.side() != Side.STORE && isShown.test(rule))
                 .toList();
         String rows = rules.stream()
                 .map(rule -> "| %s | %s | %s | %s | %s |\n"

@@ -41,7 +41,8 @@ public abstract class LeaseProviderTck
                 AvailabilityRules,
                 LeakRules,
                 BadInputRules,
-                CapabilityRules {
+                CapabilityRules,
+                RecipeRules {
 
     /** What the tests work with; a new one for each test. */
     Kit kit;

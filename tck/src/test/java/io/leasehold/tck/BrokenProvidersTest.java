@@ -24,7 +24,8 @@ class BrokenProvidersTest {
                         BrokenFencing.values(),
                         BrokenRaces.values(),
                         BrokenNetwork.values(),
-                        BrokenInput.values())
+                        BrokenInput.values(),
+                        BrokenRecipes.values())
                 .flatMap(Stream::of)
                 .toList();
     }

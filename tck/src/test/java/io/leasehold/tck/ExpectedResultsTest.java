@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,23 @@ class ExpectedResultsTest {
         check(reportOf(Outcome.PASSED), settings);
         check(reportOf(Outcome.UNTESTED), settings);
         check(reportOf(Outcome.UNTESTED));
+    }
+
+    @Test
+    void aPageThatIsOlderThanARuleHoldsIfThatRulePasses() throws IOException {
+        assertThatThrownBy(() -> check(reportOf(Outcome.PASSED))).hasMessageContaining("commit it");
+        Path page = directory.resolve("memory.md");
+        String rule = SpecTest.rule(SpecTest.tests().get(0)).id();
+        int rules = reportOf(Outcome.PASSED).rules().size();
+        String older = Files.readString(page)
+                .replaceFirst("\\| " + Pattern.quote(rule) + " \\|.*\n", "")
+                .replace(rules + " passed", (rules - 1) + " passed");
+        assertThat(older).doesNotContain("| " + rule + " |");
+        Files.writeString(page, older);
+
+        check(reportOf(Outcome.PASSED));
+        assertThat(page).hasContent(older);
+        assertThatThrownBy(() -> check(reportOf(Outcome.UNTESTED))).hasMessageContaining("this run:  | " + rule);
     }
 
     @Test

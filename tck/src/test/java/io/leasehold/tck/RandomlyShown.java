@@ -25,14 +25,15 @@ final class RandomlyShown {
                 BrokenEngine.NO_MARGIN,
                 BrokenNetwork.A_HEARTBEAT_SENT_IS_A_HEARTBEAT_HEARD,
                 BrokenNetwork.EXPIRY_BY_THE_CONTENDERS_WALL_CLOCK,
-                BrokenNetwork.THE_MARGIN_IS_SPENT);
+                BrokenNetwork.THE_MARGIN_IS_SPENT,
+                BrokenRecipes.A_SECOND_TRY_IS_GRANTED);
         shown("H5", BrokenFencing.GATE_READS_WITHOUT_TOKEN);
         shown(
                 "H6",
                 BrokenEngine.WINDOW_FROM_THE_ANSWER,
                 BrokenEngine.LATE_ANSWER_IS_A_GRANT,
                 BrokenNetwork.LATE_GRANT_IS_BELIEVED);
-        shown("H8", BrokenLife.NEVER_EXPIRES);
+        shown("H8", BrokenLife.NEVER_EXPIRES, BrokenRecipes.A_REFUSAL_RESTARTS_THE_TTL);
         shown("12.1", BrokenLife.THREAD_LEFT_AFTER_CLOSE, BrokenEngine.HEARTBEATS_GO_ON_AFTER_THE_END);
         shown(
                 RandomTrial.RUN,
@@ -72,6 +73,14 @@ final class RandomlyShown {
                 "no: a run has neither a proxy nor members",
                 BrokenNetwork.A_SLOW_SERVER_COUNTS_AS_DEAD,
                 BrokenNetwork.ASKS_THE_MEMBERS_IN_TURN);
+        never(
+                "no: a run has no recipe, which would rely on what it reads, or on several keys",
+                BrokenRecipes.INSPECT_ASKS_A_CACHE,
+                BrokenRecipes.INSPECT_REMEMBERS_MISSING_KEYS,
+                BrokenRecipes.INSPECT_HIDES_FREE_KEYS,
+                BrokenRecipes.INSPECT_DROPS_ATTRIBUTES,
+                BrokenRecipes.CLEANUP_FORGETS_RAISED_TERMS,
+                BrokenRecipes.A_CLIENT_RELEASES_ONLY_ITS_LAST_KEY);
         never("no: no token is repeated that the gate could meet", BrokenFencing.GATE_ACCEPTS_EQUAL_TOKENS);
         never(
                 "no: the token of a grant stays what it was, in the client",
