@@ -13,7 +13,7 @@
   <artifactId>leasehold-examples</artifactId>
 
   <name>Leasehold examples</name>
-  <description>A leader for a job, and one writer for a SQL database. Not published.</description>
+  <description>A leader for a job, one writer for a SQL database, a store with many readers, and an outbox. Not published.</description>
 
   <properties>
     <module.name>io.leasehold.examples</module.name>
@@ -59,6 +59,23 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-jdbc</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+      <exclusions>
+        <!-- Annotations only. -->
+        <exclusion>
+          <groupId>org.checkerframework</groupId>
+          <artifactId>checker-qual</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
     </dependency>
@@ -68,6 +85,31 @@
       <scope>runtime</scope>
     </dependency>
   </dependencies>
+
+  <!-- The tests of the examples share ../test-support. -->
+  <build>
+    <testResources>
+      <testResource>
+        <directory>../test-support/src/test/resources</directory>
+      </testResource>
+    </testResources>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <compileSourceRoot>${project.basedir}/src/test/java</compileSourceRoot>
+                <compileSourceRoot>${project.basedir}/../test-support/src/test/java</compileSourceRoot>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <!-- For ./run, which starts the example from the jars named here. -->

@@ -2,76 +2,56 @@ package io.leasehold.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.StaleTokenException;
+import io.leasehold.examples.support.Child;
+import io.leasehold.examples.support.Children;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 @EnabledOnOs(OS.LINUX)
 class ExamplesTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
     @TempDir
     private Path directory;
 
-    private final List<Process> processes = new ArrayList<>();
+    @RegisterExtension
+    private final Children children = new Children();
 
-    @AfterEach
-    void killAll() {
-        processes.forEach(process -> process.destroyForcibly().onExit().join());
-    }
-
-    private Path start(Class<?> program, String name) throws IOException {
-        Path output = directory.resolve(name);
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        program.getName(),
-                        directory.toString(),
-                        "file:" + directory.resolve("leases"))
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        processes.add(process);
-        return output;
-    }
-
-    private static void awaitLine(Path output, String part) {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(output).content().contains(part));
+    private Child start(Class<?> program) throws IOException {
+        return children.start(directory, program, directory.toString(), "file:" + directory.resolve("leases"));
     }
 
     @Test
     void theNextProcessLeadsWhenTheLeaderIsKilled() throws Exception {
-        awaitLine(start(JobLeader.class, "first"), "leads with token 1-1");
-        Path second = start(JobLeader.class, "second");
-        awaitLine(second, "waits to lead 'job'");
-        Process unused = processes.get(0).destroyForcibly();
-        awaitLine(second, "leads with token 1-2");
-        awaitLine(directory.resolve("job.log"), "1-1\n1-2\n");
+        Child first = start(JobLeader.class);
+        first.awaitLine("leads with token 1-1");
+        Child second = start(JobLeader.class);
+        second.awaitLine("waits to lead 'job'");
+        first.kill();
+        second.awaitLine("leads with token 1-2");
+        Child.eventually()
+                .untilAsserted(
+                        () -> assertThat(directory.resolve("job.log")).content().contains("1-1\n1-2\n"));
     }
 
     @Test
     void theNextProcessWritesWhenTheWriterIsKilled() throws Exception {
-        awaitLine(start(OrderWriter.class, "first"), "writes, ");
-        Path second = start(OrderWriter.class, "second");
-        awaitLine(second, "reads, ");
-        Process unused = processes.get(0).destroyForcibly();
-        awaitLine(second, "writes, ");
+        Child first = start(OrderWriter.class);
+        first.awaitLine("writes, ");
+        Child second = start(OrderWriter.class);
+        second.awaitLine("reads, ");
+        first.kill();
+        second.awaitLine("writes, ");
     }
 
     @Test

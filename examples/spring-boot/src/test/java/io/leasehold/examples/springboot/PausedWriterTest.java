@@ -2,6 +2,7 @@ package io.leasehold.examples.springboot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.examples.support.TemporaryPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -1,4 +1,4 @@
-package io.leasehold.examples.springboot;
+package io.leasehold.examples.support;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /** A PostgreSQL server with an empty database, which is gone when this is closed or when this process dies. */
-final class TemporaryPostgres implements AutoCloseable {
+public final class TemporaryPostgres implements AutoCloseable {
 
     private final Process keeper;
     private final int port;
@@ -19,7 +19,7 @@ final class TemporaryPostgres implements AutoCloseable {
     }
 
     /** Returns when the server answers. */
-    static TemporaryPostgres start() throws IOException {
+    public static TemporaryPostgres start() throws IOException {
         int port = freePort();
         Process keeper = new ProcessBuilder("sh", "-c", script(), Integer.toString(port))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -43,7 +43,7 @@ final class TemporaryPostgres implements AutoCloseable {
     }
 
     /** For JDBC, with the name of its user. */
-    String url() {
+    public String url() {
         return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=notebook";
     }
 

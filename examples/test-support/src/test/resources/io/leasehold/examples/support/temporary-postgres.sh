@@ -1,7 +1,8 @@
+# shellcheck shell=sh
 # Keeps a PostgreSQL server with an empty database on port $0 of the loopback interface until standard input ends. Says "ready".
 set -eu
 
-programs=$(command -v pg_ctl || ls -d /usr/lib/postgresql/*/bin/pg_ctl 2>/dev/null | sort -V | tail -n 1) || :
+programs=$(command -v pg_ctl || find /usr/lib/postgresql/*/bin/pg_ctl 2>/dev/null | sort -V | tail -n 1) || :
 if [ -z "$programs" ]; then
   echo "PostgreSQL is not installed. Install the package postgresql (apt-get install postgresql, as root)" >&2
   exit 69
