@@ -1,0 +1,74 @@
+package io.leasehold.examples.store;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseSpec;
+import io.leasehold.fencing.FencingGate;
+import io.leasehold.recipe.LeaseGroup;
+import io.leasehold.recipe.SingleWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/** Several processes open one store. Each has three slow readers, and one of the processes writes. */
+final class Store {
+
+    private static final Duration TTL = Duration.ofSeconds(3);
+    private static final int READERS = 3;
+
+    private Store() {}
+
+    /** Arguments: a directory for the store, and the URI of the leases. */
+    public static void main(String... arguments) throws Exception {
+        Path directory = Path.of(arguments[0], "store");
+        StoreFiles files = new StoreFiles(directory);
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try (LeaseClient leases = LeaseClient.open(arguments[1]);
+                SingleWriter writer =
+                        SingleWriter.open(leases, LeaseSpec.of("store").ttl(TTL))) {
+            LeaseGroup readers =
+                    LeaseGroup.of(leases, LeaseSpec.of("store-readers").ttl(TTL));
+            StoreWriter store = new StoreWriter(files, writer, FencingGate.file(directory.resolve("gate")), readers);
+
+            CompletionService<Void> loops = new ExecutorCompletionService<>(threads);
+            var unused = loops.submit(() -> repeat(() -> writer.isWriter() ? write(store) : "waits to write"));
+            for (int reader = 0; reader < READERS; reader++) {
+                unused = loops.submit(() -> repeat(() -> read(files, readers)));
+            }
+            loops.take().get(); // a loop ends only with an error
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private static String write(StoreWriter store) throws Exception {
+        for (int entry = 0; entry < 5; entry++) {
+            store.put(UUID.randomUUID().toString(), "an order");
+        }
+        return "wrote 5 entries; readers keep " + store.clean() + " compacted files";
+    }
+
+    private static String read(StoreFiles files, LeaseGroup readers) throws IOException, InterruptedException {
+        try (Snapshot snapshot = Snapshot.pin(files, readers)) {
+            Thread.sleep(2_000); // a long query, during which the writer compacts
+            return "read " + snapshot.read().size() + " entries";
+        }
+    }
+
+    private static Void repeat(Callable<String> step) throws Exception {
+        while (true) {
+            try {
+                System.out.println(step.call());
+            } catch (LeaseException e) { // this process was paused, or the leases cannot be reached
+                System.out.println("tries again: " + e.getMessage());
+            }
+            Thread.sleep(1_000);
+        }
+    }
+}
