@@ -1,4 +1,4 @@
-/** Two programs to start in several shells: {@code ./examples/java/run}. */
+/** Programs to start in several shells: {@code ./examples/java/run}. */
 @NullMarked
 package io.leasehold.examples;
 
