@@ -7,6 +7,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -43,6 +45,12 @@ public final class Permits {
     public static final int MAX_PERMITS = 64;
 
     private static final int POLLS_PER_TTL = 8;
+
+    /** Where a try finds out that a holder's process is gone, that is worth more tries. */
+    private static final Duration POLL_FOR_GONE_HOLDER = Duration.ofMillis(250);
+
+    /** While a permit is free, those in the queue only pass through it. A caller waits so long for them, even if its timeout is shorter. */
+    private static final Duration PASSAGE = Duration.ofSeconds(2);
 
     private final LeaseClient client;
     private final DerivedKeys keys;
@@ -88,7 +96,7 @@ public final class Permits {
     /**
      * Waits for a permit. Fails as {@link LeaseClient#acquire(LeaseSpec, Duration)} does.
      *
-     * @param timeout zero tries once
+     * @param timeout zero tries once. While a permit is free, the call waits up to two seconds in any case for those who came just before it
      * @throws LeaseHeldByOtherException if all permits are still taken, or others still wait in front
      * @throws CountMismatchException if somebody holds a permit, or waits for one, who counts on another number
      */
@@ -97,19 +105,105 @@ public final class Permits {
     }
 
     /**
-     * Does the same as {@link #acquire(Duration)} on a thread of the client, which it occupies while it waits. If the future ends earlier, for example
-     * by {@code cancel}, the caller leaves the queue, and a permit that comes too late is released.
+     * Does the same as {@link #acquire(Duration)} without a waiting thread. The requests of all such calls share 16 threads of the client. If the future
+     * ends earlier, for example by {@code cancel}, the caller leaves the queue, and a permit that comes too late is released.
      */
     public CompletableFuture<Lease> acquireAsync(Duration timeout) {
         Wait wait = new Wait(client, timeout);
-        return BackgroundAcquire.start(client, () -> acquire(wait));
+        return BackgroundAcquire.start(
+                client, wait, background -> new BackgroundCall(wait, background).run(), keys::begin);
     }
 
     private Lease acquire(Wait wait) throws InterruptedException {
-        return wait.retrying(() -> keys.begin(new Call(wait).run()));
+        return wait.retrying(() -> keys.begin(run(new Call(wait))));
     }
 
-    /** One caller's way to a permit. */
+    private Lease run(Call call) throws InterruptedException {
+        Optional<Lease> free = call.tryWithoutQueue();
+        if (free.isPresent()) {
+            return free.get();
+        } else if (call.isRefused) {
+            return client.acquire(call.lastTry(), Duration.ZERO);
+        }
+        Lease first = client.acquire(call.inQueue(), call.patienceInQueue());
+        try {
+            return awaitFreePermit(call);
+        } finally {
+            call.leave(first);
+        }
+    }
+
+    private Lease awaitFreePermit(Call call) throws InterruptedException {
+        while (true) {
+            Optional<Lease> permit = call.tryAsFirst();
+            if (permit.isPresent()) {
+                return permit.get();
+            } else if (call.isRefused) {
+                return client.acquire(call.lastTry(), Duration.ZERO);
+            }
+            Wait.await(call.pause);
+        }
+    }
+
+    /** Takes the same steps as {@link Permits#run}, and holds no thread between them. */
+    private final class BackgroundCall {
+        private final Call call;
+        private final BackgroundAcquire background;
+
+        BackgroundCall(Wait wait, BackgroundAcquire background) {
+            this.call = new Call(wait);
+            this.background = background;
+        }
+
+        CompletableFuture<Lease> run() {
+            return background.run(call::tryWithoutQueue).thenCompose(free -> {
+                if (free.isPresent()) {
+                    return CompletableFuture.completedFuture(free.get());
+                } else if (call.isRefused) {
+                    return acquire(call.lastTry(), Duration.ZERO);
+                }
+                return acquire(call.inQueue(), call.patienceInQueue()).thenCompose(first -> {
+                    CompletableFuture<Optional<Lease>> permit = new CompletableFuture<>();
+                    poll(permit);
+                    return background.withCleanup(permit.thenCompose(this::orLastTry), () -> call.leave(first));
+                });
+            });
+        }
+
+        /** Empty when the time is over. One future for all polls, because a chain of them would grow for as long as the call waits. */
+        private void poll(CompletableFuture<Optional<Lease>> permit) {
+            CompletableFuture<Void> unused = background
+                    .run(call::tryAsFirst)
+                    .thenCompose(taken -> {
+                        if (taken.isPresent() || call.isRefused) {
+                            permit.complete(taken);
+                            return CompletableFuture.<Void>completedFuture(null);
+                        }
+                        return background.await(call.pause).thenRun(() -> poll(permit));
+                    })
+                    .exceptionally(error -> {
+                        permit.completeExceptionally(error);
+                        return null;
+                    });
+        }
+
+        private CompletableFuture<Lease> orLastTry(Optional<Lease> permit) {
+            return permit.map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> acquire(call.lastTry(), Duration.ZERO));
+        }
+
+        /** Without time, the client asks for only one of its callers at once. The others have just seen who holds the permits. */
+        private CompletableFuture<Lease> acquire(LeaseSpec spec, Duration timeout) {
+            return background.await(client.acquireAsync(spec, timeout)).exceptionallyCompose(error -> {
+                boolean isUnasked =
+                        timeout.isZero() && BackgroundAcquire.causeOf(error) instanceof LeaseUnavailableException;
+                return CompletableFuture.failedFuture(
+                        isUnasked ? call.refusal().map(Throwable.class::cast).orElse(error) : error);
+            });
+        }
+    }
+
+    /** The steps of one caller's way to a permit. They follow each other, and none waits for a permit. */
     private final class Call {
         private final Wait wait;
 
@@ -117,35 +211,57 @@ public final class Permits {
         private final Map<Integer, LeaseRecord> holders = new ConcurrentSkipListMap<>();
 
         private final Queue<Integer> seenFree = new ConcurrentLinkedQueue<>();
+        private final List<Watch> watches = new ArrayList<>();
+        private Optional<Wait> asFirst = Optional.empty();
+        private Duration leastPatience = Duration.ZERO;
+
+        /** Whether the time is over, so that only {@link #lastTry} is left. */
+        private boolean isRefused;
+
+        /** Completes when {@link #tryAsFirst} is due again. */
         private volatile CompletableFuture<Void> pause = new CompletableFuture<>();
 
         Call(Wait wait) {
             this.wait = wait;
         }
 
-        Lease run() throws InterruptedException {
+        Optional<Lease> tryWithoutQueue() throws InterruptedException {
             LeaseRecord queue = client.inspect(keys.key(Part.QUEUE, 0)).orElseGet(() -> LeaseRecord.neverUsed("none"));
             if (RecipeKey.countIn(queue).orElse(0) != count) {
                 requireNoHolderWithOtherCount(
                         Math.min(MAX_PERMITS, RecipeKey.countIn(queue).orElse(0)));
             } else if (!queue.namesLease()) {
                 Optional<Lease> free = tryEach();
-                if (free.isPresent()) {
-                    return free.get();
-                }
-                if (wait.left().isZero() && holders.size() == count) {
-                    return afterTimeout();
+                isRefused = wait.left().isZero() && holders.size() == count;
+                if (free.isPresent() || isRefused) {
+                    return free;
                 }
             }
-            // its grant also records the count for those who come later
-            LeaseSpec inQueue =
-                    keys.waiting(keys.forPassing(Part.QUEUE, 0, counted).onHeldByOther(this::requireSameCount));
-            Lease first = client.acquire(inQueue, wait.left());
-            try {
-                return awaitFreePermit();
-            } finally {
-                first.close();
+            if (wait.left().compareTo(PASSAGE) < 0 && hasFreePermit()) {
+                leastPatience = PASSAGE;
             }
+            return Optional.empty();
+        }
+
+        private boolean hasFreePermit() throws InterruptedException {
+            for (int number = 0; number < count; number++) {
+                Optional<LeaseRecord> held =
+                        client.inspect(keys.key(Part.PERMIT, number)).filter(LeaseRecord::namesLease);
+                if (held.isEmpty()) {
+                    return true;
+                }
+                holders.put(number, held.get());
+            }
+            return false;
+        }
+
+        /** Its grant also records the count for those who come later. */
+        LeaseSpec inQueue() {
+            return keys.waiting(keys.forPassing(Part.QUEUE, 0, counted).onHeldByOther(this::requireSameCount));
+        }
+
+        Duration patienceInQueue() {
+            return Durations.max(wait.left(), leastPatience);
         }
 
         /** A holder with another count does not matter any more if its permit can be taken. */
@@ -187,38 +303,45 @@ public final class Permits {
             }));
         }
 
-        /** Polls as well, because nothing tells of a holder that has died. */
-        private Lease awaitFreePermit() throws InterruptedException {
-            boolean isNotified = client.traits().capabilities().contains(Capability.PUSH_WATCH);
-            Duration longest = keys.spec().ttl().dividedBy(POLLS_PER_TTL);
-            Wait first = new Wait(client, Duration.ZERO);
-            List<Watch> watches = new ArrayList<>();
-            try {
-                for (Optional<Lease> permit = tryEach(); ; permit = tryNext()) {
-                    if (permit.isPresent()) {
-                        return permit.get();
-                    } else if (client.isClosed()) {
-                        throw new IllegalStateException("the client is closed");
-                    } else if (wait.left().isZero()) {
-                        return afterTimeout();
-                    }
-                    holders.values().stream().findFirst().ifPresent(keys.spec().onHeldByOther());
-                    Duration poll = isNotified
-                            ? longest
-                            : Durations.max(
-                                    client.traits().pollInterval(),
-                                    first.passed().dividedBy(2));
-                    pause = wait.timer(Durations.min(Durations.min(poll, longest), wait.left()));
-                    while (isNotified && watches.size() < count) {
-                        watches.add(watch(watches.size()));
-                    }
-                    if (seenFree.isEmpty()) {
-                        Wait.await(pause);
-                    }
-                    pause.cancel(false);
+        /** For the holder of the queue's key. If it gets no permit and has time left, its next {@link #pause} has begun. */
+        Optional<Lease> tryAsFirst() throws InterruptedException {
+            Wait first = asFirst.orElseGet(() -> new Wait(client, Duration.ZERO));
+            asFirst = Optional.of(first);
+            Optional<Lease> permit = tryNext();
+            if (permit.isEmpty()) {
+                if (client.isClosed()) {
+                    throw new IllegalStateException("the client is closed");
                 }
-            } finally {
-                watches.forEach(Watch::close);
+                isRefused = wait.left().isZero();
+                if (!isRefused) {
+                    holders.values().stream().findFirst().ifPresent(keys.spec().onHeldByOther());
+                    beginPause(first.passed());
+                }
+            }
+            return permit;
+        }
+
+        private Optional<Lease> tryNext() throws InterruptedException {
+            Integer free = seenFree.poll();
+            Optional<Lease> taken = free == null ? Optional.empty() : slots.take(free, free + 1, 0, this::tryPermit);
+            return taken.isPresent() ? taken : tryEach();
+        }
+
+        /** Polls as well, because nothing tells of a holder that has died. */
+        private void beginPause(Duration waited) {
+            Set<Capability> capabilities = client.traits().capabilities();
+            boolean isNotified = capabilities.contains(Capability.PUSH_WATCH);
+            Duration ofTtl = keys.spec().ttl().dividedBy(POLLS_PER_TTL);
+            Duration longest = capabilities.contains(Capability.INSTANT_TAKEOVER)
+                    ? Durations.min(ofTtl, POLL_FOR_GONE_HOLDER)
+                    : ofTtl;
+            Duration poll = isNotified ? longest : Durations.max(client.traits().pollInterval(), waited.dividedBy(2));
+            pause = wait.timer(Durations.min(Durations.min(poll, longest), wait.left()));
+            while (isNotified && watches.size() < count) {
+                watches.add(watch(watches.size()));
+            }
+            if (!seenFree.isEmpty()) {
+                pause.complete(null);
             }
         }
 
@@ -231,20 +354,32 @@ public final class Permits {
             });
         }
 
-        private Optional<Lease> tryNext() throws InterruptedException {
-            Integer free = seenFree.poll();
-            Optional<Lease> taken = free == null ? Optional.empty() : slots.take(free, free + 1, 0, this::tryPermit);
-            return taken.isPresent() ? taken : tryEach();
+        /** Asks once more for the permit that should end first. The client stays for it if the spec says so, and otherwise throws who holds it. */
+        LeaseSpec lastTry() {
+            int number = firstToEnd().map(Map.Entry::getKey).orElse(0);
+            return keys.waiting(keys.forWork(Part.PERMIT, number, counted));
         }
 
-        /** Asks once more for the permit that should end first. The client stays for it if the spec says so, and otherwise throws who holds it. */
-        private Lease afterTimeout() throws InterruptedException {
-            int number = holders.entrySet().stream()
+        /** Empty if this call has met no holder. */
+        Optional<LeaseHeldByOtherException> refusal() {
+            Instant now = Instant.ofEpochMilli(client.clock().wallMillis());
+            return firstToEnd()
+                    .map(Map.Entry::getValue)
+                    .map(holder -> new LeaseHeldByOtherException(
+                            holder, Durations.max(Duration.ZERO, Duration.between(now, holder.expiresAt()))));
+        }
+
+        private Optional<Map.Entry<Integer, LeaseRecord>> firstToEnd() {
+            return holders.entrySet().stream()
                     .min(Comparator.<Map.Entry<Integer, LeaseRecord>, Instant>comparing(
-                            holder -> holder.getValue().expiresAt()))
-                    .map(Map.Entry::getKey)
-                    .orElse(0);
-            return client.acquire(keys.waiting(keys.forWork(Part.PERMIT, number, counted)), Duration.ZERO);
+                            holder -> holder.getValue().expiresAt()));
+        }
+
+        /** Lets the next one be the first. */
+        void leave(Lease first) {
+            try (first) {
+                watches.forEach(Watch::close);
+            }
         }
     }
 }

@@ -86,7 +86,17 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
         return count.matches("[0-9]{1,9}") ? OptionalInt.of(Integer.parseInt(count)) : OptionalInt.empty();
     }
 
-    static void requireName(String name) {
+    /** Whether this text is what {@link #recipe()} gives for some key. */
+    public static boolean isRecipe(String text) {
+        return parse(text + "/seat-0").isPresent();
+    }
+
+    /**
+     * Checks the name of a recipe.
+     *
+     * @throws IllegalArgumentException if it has more than {@value #MAX_NAME_BYTES} UTF-8 bytes
+     */
+    public static void requireName(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_NAME_BYTES) {
             throw new IllegalArgumentException(
@@ -97,6 +107,15 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
     /** What all keys of the recipe begin with, without the last slash: {@code exports/~permits}. */
     public String recipe() {
         return name + "/~" + kind.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Whether the recipe only needs this key for itself, so that the application never gets a lease of it. */
+    public boolean isInternal() {
+        return switch (part) {
+            case SIZE, QUEUE, VIEW -> true;
+            case SEAT -> kind == Kind.PARTITIONS;
+            case PERMIT, WRITER, PARTITION -> false;
+        };
     }
 
     /** The key as the store has it. */

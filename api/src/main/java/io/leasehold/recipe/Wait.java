@@ -14,7 +14,7 @@ final class Wait {
 
     static final Duration FOREVER = Duration.ofDays(36_500);
 
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+    static final Duration FIRST_PAUSE = Duration.ofMillis(50);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
     private final LeaseClient client;
@@ -46,20 +46,28 @@ final class Wait {
 
     /** Repeats a step until the time is over while the back end does not answer, or while leases are lost before the application has them. */
     <T> T retrying(Step<T> step) throws InterruptedException {
-        for (Duration pause = FIRST_PAUSE; ; pause = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE)) {
+        for (Duration pause = FIRST_PAUSE; ; pause = pauseAfter(pause)) {
             try {
                 return step.run();
-            } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
-                if (left().isZero()) {
-                    throw e;
-                }
-            } catch (LeaseLostException e) {
-                if (left().isZero()) {
-                    throw new LeaseUnavailableException("nothing is held, because " + e.getMessage(), e);
-                }
+            } catch (RuntimeException e) {
+                await(timerAfter(e, pause));
             }
-            await(timer(Durations.min(pause, left())));
         }
+    }
+
+    static Duration pauseAfter(Duration pause) {
+        return Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
+    }
+
+    /** Completes when a step that has failed is to be repeated. Throws what the caller gets if it is not. */
+    CompletableFuture<Void> timerAfter(RuntimeException error, Duration pause) {
+        boolean isLoss = error instanceof LeaseLostException;
+        boolean mayPass =
+                isLoss || error instanceof LeaseUnavailableException || error instanceof LeaseOutcomeUnknownException;
+        if (mayPass && !left().isZero()) {
+            return timer(Durations.min(pause, left()));
+        }
+        throw isLoss ? new LeaseUnavailableException("nothing is held, because " + error.getMessage(), error) : error;
     }
 
     /** Completes after that time. Whoever completes it earlier ends the pause. */

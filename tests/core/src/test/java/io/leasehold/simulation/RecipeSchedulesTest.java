@@ -81,8 +81,8 @@ class RecipeSchedulesTest {
     void permitsWithoutAQueueAreServedOutOfOrder(Notifies notifies, @TempDir Path directory) throws IOException {
         permits = Builds.mutatedRecipes(
                 "recipe/Permits.java",
-                "Lease first = client.acquire(inQueue, wait.left()); try { return awaitFreePermit(); } finally { first.close(); }",
-                "return awaitFreePermit();",
+                "Lease first = client.acquire(call.inQueue(), call.patienceInQueue()); try { return awaitFreePermit(call); } finally { call.leave(first); }",
+                "try { return awaitFreePermit(call); } finally { call.watches.forEach(Watch::close); }",
                 directory);
         serveTenWithTwoPermits(notifies);
         assertThat(served).containsExactlyInAnyOrderElementsOf(TEN).isNotEqualTo(TEN);
