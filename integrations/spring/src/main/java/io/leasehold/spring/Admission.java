@@ -6,6 +6,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.Permits;
 import io.leasehold.spring.LeaseSkippedEvent.Reason;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +32,7 @@ import org.slf4j.event.Level;
  *
  * <p>The run of a firing notes it in a record, and keeps that taken for a moment. A cron job that has its key to itself uses the record of that key.
  * Any other firing has a record of its own, {@code KEY#JOB}, because the other users of the key would overwrite the note and be kept out by the hold.
+ * So has a firing that runs under a permit.
  */
 final class Admission {
 
@@ -48,6 +50,9 @@ final class Admission {
 
     /** The scheduled methods of all beans, by the text of their key. */
     private final Map<String, Set<String>> jobs = new ConcurrentHashMap<>();
+
+    /** The first method of each key that has no expression. */
+    private final Map<String, LeasedMethod> methods = new ConcurrentHashMap<>();
 
     private volatile Clock clock = Clock.systemUTC();
     private volatile Optional<Duration> atMostFor = Optional.empty();
@@ -76,6 +81,9 @@ final class Admission {
     }
 
     void register(String beanName, LeasedMethod method) {
+        if (method.key().isLiteral()) {
+            method.requireSamePermits(methods.computeIfAbsent(method.key().text(), key -> method));
+        }
         if (method.hasCron() || method.hasPeriod()) {
             jobs.computeIfAbsent(method.key().text(), key -> ConcurrentHashMap.newKeySet())
                     .add(beanName + " " + method.method());
@@ -94,7 +102,7 @@ final class Admission {
         try {
             return firing.isPresent()
                     ? call.acquireFor(firing.get())
-                    : Optional.of(client.get().acquire(call.spec(), method.waitFor()));
+                    : Optional.of(call.acquire(call.spec(), method.waitFor()));
         } catch (LeaseHeldByOtherException e) {
             return call.refused(e, firing.isPresent());
         }
@@ -103,8 +111,7 @@ final class Admission {
     /** As {@link #admit} for a call that is no firing. Cancelling the future ends the wait. */
     Asked admitLater(LeasedMethod method, String key) {
         Call call = new Call(method, key);
-        return new Asked(
-                client.get().acquireAsync(call.spec(), method.waitFor()), refusal -> call.refused(refusal, false));
+        return new Asked(call.acquireAsync(), refusal -> call.refused(refusal, false));
     }
 
     /** A wait for a key. {@code onRefusal} returns if the method is skipped, and else throws. */
@@ -135,6 +142,18 @@ final class Admission {
             return method.hasPeriod() ? with(Map.of(JOB, job()), spec) : spec;
         }
 
+        private Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
+            return method.hasPermits()
+                    ? Permits.of(client.get(), spec, method.permits()).acquire(timeout)
+                    : client.get().acquire(spec, timeout);
+        }
+
+        private CompletableFuture<Lease> acquireAsync() {
+            return method.hasPermits()
+                    ? Permits.of(client.get(), spec(), method.permits()).acquireAsync(method.waitFor())
+                    : client.get().acquireAsync(spec(), method.waitFor());
+        }
+
         private Optional<Lease> acquireFor(Firing firing) throws InterruptedException {
             isFiring = true;
             if (isStopping) {
@@ -144,12 +163,22 @@ final class Admission {
             if (!last.containsKey(JOB) && isDone(firing, last)) {
                 return skip(Reason.RUN_ELSEWHERE);
             }
+            if (method.hasPermits()) {
+                return claim(firing) ? Optional.of(acquirePermit(firing)) : skip(Reason.RUN_ELSEWHERE);
+            }
             if (isSoleCronJob(method)) {
                 return isDone(firing, last) && job().equals(last.get(JOB))
                         ? skip(Reason.RUN_ELSEWHERE)
                         : acquireAlone(method.hasSeveralCrons() ? firing.withoutNext() : firing);
             }
             return claim(firing) ? Optional.of(acquireAmongJobs(firing)) : skip(Reason.RUN_ELSEWHERE);
+        }
+
+        /** Waits only if other scheduled jobs may have the permits. */
+        private Lease acquirePermit(Firing firing) throws InterruptedException {
+            return acquire(
+                    with(Map.of(JOB, job(), FIRING, firing.time().toString()), spec()),
+                    isSoleCronJob(method) ? Duration.ZERO : firing.patience(clock.instant()));
         }
 
         private Optional<Lease> acquireAlone(Firing firing) throws InterruptedException {
@@ -214,7 +243,7 @@ final class Admission {
             if (!method.skipsIfTaken(isFiring)) {
                 throw refusal;
             }
-            boolean isSurprising = !method.waitFor().isZero() || LeaseScope.hasInherited(key);
+            boolean isSurprising = !method.waitFor().isZero() || LeaseScope.hasInherited(method.scopeOf(key));
             LOG.atLevel(isSurprising ? Level.WARN : isFiring ? Level.INFO : Level.DEBUG)
                     .log("{} is skipped: {}", method.method().getName(), refusal.getMessage());
             return skip(Reason.KEY_TAKEN);

@@ -68,6 +68,11 @@ final class KeyExpression {
         }
     }
 
+    /** Whether all calls have the same key. */
+    boolean isLiteral() {
+        return parts.stream().allMatch(LiteralExpression.class::isInstance);
+    }
+
     String text() {
         return text;
     }

@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
+import io.leasehold.recipe.RecipeKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +48,14 @@ final class LeaseScope {
             this.holding = holding;
             this.role = role;
         }
+
+        private boolean isOf(String key) {
+            return lease.key().equals(key)
+                    || RecipeKey.parse(lease.key())
+                            .filter(permit -> permit.part() == RecipeKey.Part.PERMIT
+                                    && permit.recipe().equals(key))
+                            .isPresent();
+        }
     }
 
     /**
@@ -81,17 +90,16 @@ final class LeaseScope {
         return last(entry -> entry.role != Role.COMMITTING).map(entry -> entry.lease);
     }
 
+    /** The lease of a key, or any permit if the key is that of their {@linkplain RecipeKey#recipe() recipe}. */
     static Optional<Own> own(String key) {
-        Predicate<Entry> usable =
-                entry -> entry.role != Role.INHERITED && entry.lease.key().equals(key) && entry.lease.isHeld();
+        Predicate<Entry> usable = entry -> entry.role != Role.INHERITED && entry.isOf(key) && entry.lease.isHeld();
         return last(usable.and(entry -> entry.holding.isPresent()))
                 .or(() -> last(usable))
                 .map(entry -> new Own(entry.lease, entry.holding));
     }
 
     static boolean hasInherited(String key) {
-        return last(entry -> entry.role == Role.INHERITED && entry.lease.key().equals(key))
-                .isPresent();
+        return last(entry -> entry.role == Role.INHERITED && entry.isOf(key)).isPresent();
     }
 
     private static Optional<Entry> last(Predicate<Entry> wanted) {

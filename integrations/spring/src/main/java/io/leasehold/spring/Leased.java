@@ -47,6 +47,18 @@ public @interface Leased {
     String value();
 
     /**
+     * How many calls may run at a time, over all instances. Each holds one of the {@link io.leasehold.recipe.Permits} of the key, and all other
+     * attributes hold for that permit. Each firing of a cron job still runs once, but may overlap with earlier ones. A call on a thread that works under a
+     * permit of the same key needs no other one.
+     *
+     * <p>A call throws {@link io.leasehold.recipe.CountMismatchException} while a holder counts on another number. A plain lease of the key does not
+     * exclude the holders of its permits, and the key may have only {@value io.leasehold.recipe.RecipeKey#MAX_NAME_BYTES} bytes.
+     *
+     * @return 1 to {@value io.leasehold.recipe.Permits#MAX_PERMITS}; 0 for a plain lease
+     */
+    int permits() default 0;
+
+    /**
      * How long to wait for the key, such as {@code 30s} or {@code PT30S}. Not for cron jobs.
      *
      * @return does not wait if empty

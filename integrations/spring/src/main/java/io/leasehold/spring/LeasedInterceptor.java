@@ -35,7 +35,7 @@ final class LeasedInterceptor implements MethodInterceptor {
         if (method.kind() != LeasedMethod.Kind.BLOCKING) {
             return new ReactiveCall(call, method, key, admission, this::begin).publisher();
         }
-        Optional<LeaseScope.Own> own = LeaseScope.own(key);
+        Optional<LeaseScope.Own> own = LeaseScope.own(method.scopeOf(key));
         if (own.isPresent()) {
             return proceed(call, method, own.get().lease(), own.get().holding());
         }

@@ -3,6 +3,8 @@ package io.leasehold.spring;
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.Permits;
+import io.leasehold.recipe.RecipeKey;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -42,6 +44,7 @@ final class LeasedMethod {
     private final Method method;
     private final Kind kind;
     private final KeyExpression key;
+    private final int permits;
     private final Optional<Duration> waitFor;
     private final Optional<Duration> atLeastFor;
     private final Optional<Duration> atMostFor;
@@ -65,6 +68,7 @@ final class LeasedMethod {
         AnnotationValues values = new AnnotationValues(beans);
         try {
             this.key = new KeyExpression(values.withProperties(leased.value()), method, beans);
+            this.permits = requirePermits(leased.permits(), key);
             this.waitFor = values.duration("waitFor", leased.waitFor());
             this.atLeastFor = values.duration("atLeastFor", leased.atLeastFor());
             this.atMostFor = values.duration("atMostFor", leased.atMostFor());
@@ -85,6 +89,29 @@ final class LeasedMethod {
         refuseIf(
                 waitFor.isPresent() && hasCron(),
                 "instances that wait would run one firing after the other. Remove waitFor or the cron expression");
+    }
+
+    private static int requirePermits(int permits, KeyExpression key) {
+        if (permits < 0 || permits > Permits.MAX_PERMITS) {
+            throw new IllegalArgumentException(
+                    "permits is " + permits + "; it must be from 1 to " + Permits.MAX_PERMITS);
+        }
+        if (permits > 0 && key.isLiteral()) {
+            RecipeKey.requireName(key.text());
+        }
+        return permits;
+    }
+
+    /** Refuses a method that would not keep out the calls of another one, although both name the same key. */
+    void requireSamePermits(LeasedMethod other) {
+        refuseIf(
+                permits != other.permits,
+                "'" + key.text() + "' has " + permitsText() + " here, but " + other.permitsText() + " in "
+                        + other.method + ". All methods of a key must agree");
+    }
+
+    private String permitsText() {
+        return hasPermits() ? "permits = " + permits : "no permits";
     }
 
     private static boolean isCron(Scheduled schedule, ConfigurableBeanFactory beans) {
@@ -151,6 +178,19 @@ final class LeasedMethod {
 
     KeyExpression key() {
         return key;
+    }
+
+    boolean hasPermits() {
+        return permits > 0;
+    }
+
+    int permits() {
+        return permits;
+    }
+
+    /** By what a nested call finds the lease that it needs, see {@link LeaseScope#own}. */
+    String scopeOf(String name) {
+        return hasPermits() ? new RecipeKey(name, RecipeKey.Kind.PERMITS, RecipeKey.Part.PERMIT, 0).recipe() : name;
     }
 
     /** The spec with what the annotation names. */

@@ -38,9 +38,10 @@ final class ReactiveCall {
 
     Object publisher() {
         Flux<Object> work = Flux.deferContextual(context -> {
-            Optional<Lease> own = context.<Lease>getOrEmpty(new Held(key)).filter(Lease::isHeld);
+            Optional<Lease> own =
+                    context.<Lease>getOrEmpty(new Held(method.scopeOf(key))).filter(Lease::isHeld);
             return own.map(this::proceed)
-                    .or(() -> LeaseScope.own(key).map(this::proceedUnder))
+                    .or(() -> LeaseScope.own(method.scopeOf(key)).map(this::proceedUnder))
                     .orElseGet(() ->
                             Flux.usingWhen(Mono.fromSupplier(Subscription::new), Subscription::run, Subscription::end));
         });
@@ -71,7 +72,7 @@ final class ReactiveCall {
                 leave.run();
             }
         };
-        return Flux.from(underLease).contextWrite(context -> context.put(new Held(key), lease));
+        return Flux.from(underLease).contextWrite(context -> context.put(new Held(method.scopeOf(key)), lease));
     }
 
     private Publisher<?> invoke(Lease lease) {
