@@ -9,6 +9,7 @@ import io.leasehold.LeaseListener;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.recipe.LeaderElection;
+import io.leasehold.recipe.RecipeKey;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Gauge;
@@ -46,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@code leasehold.gate.refused}: writes that would have done damage, for each {@linkplain #count gate}</td><td>counter</td>
  *     <td>{@code lease.key}</td></tr>
  * </table>
+ *
+ * <p>All keys of a recipe have one value of {@code lease.key}, such as {@code outbox/~partitions}. A function for groups gets that value. The leases that a
+ * recipe {@linkplain RecipeKey#isInternal needs for itself} count only in {@code leasehold.acquire}, and when they are lost.
  */
 public final class LeaseholdMetrics implements MeterBinder {
 
@@ -136,7 +140,7 @@ public final class LeaseholdMetrics implements MeterBinder {
     public void refused(String key) {
         registries.forEach(registry -> Counter.builder("leasehold.gate.refused")
                 .description("Late writes that were refused")
-                .tag(KEY, group.apply(key))
+                .tag(KEY, KeyTags.of(key, group))
                 .register(registry)
                 .increment());
     }
@@ -167,7 +171,9 @@ public final class LeaseholdMetrics implements MeterBinder {
             } else if (event instanceof LeaseEvent.Granted granted) {
                 attempts.remove(granted.fence().leaseId());
                 acquire(granted.fence().key(), "granted", granted.waited());
-                begin(granted);
+                if (!isInternal(granted.fence())) {
+                    begin(granted);
+                }
             } else if (event instanceof LeaseEvent.Extended extended) {
                 heartbeat("confirmed", extended.took());
                 extended(extended);
@@ -180,13 +186,17 @@ public final class LeaseholdMetrics implements MeterBinder {
                 attempts.remove(answered.leaseId()); // of a caller that was interrupted
             } else if (event instanceof LeaseEvent.Lost lost) {
                 end(lost.fence(), heldTooLong.remove(lost.fence().leaseId()) ? "too_long" : lost.reason(), lost.held());
-            } else if (event instanceof LeaseEvent.Released released) {
+            } else if (event instanceof LeaseEvent.Released released && !isInternal(released.fence())) {
                 end(released.fence(), "released", released.held());
             }
         }
 
+        private static boolean isInternal(Fence fence) {
+            return RecipeKey.parse(fence.key()).filter(RecipeKey::isInternal).isPresent();
+        }
+
         private String tag(String key) {
-            return group.apply(key);
+            return KeyTags.of(key, group);
         }
 
         private void acquire(String key, Object outcome, Duration took) {

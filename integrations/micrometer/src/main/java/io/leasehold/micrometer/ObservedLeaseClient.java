@@ -31,7 +31,7 @@ import java.util.function.Function;
  * <table>
  * <caption>Key values</caption>
  * <tr><th>key</th><th>cardinality</th><th>value</th></tr>
- * <tr><td>{@code lease.key}</td><td>low</td><td>the key, or its group</td></tr>
+ * <tr><td>{@code lease.key}</td><td>low</td><td>the key or its recipe, or their group</td></tr>
  * <tr><td>{@code outcome}</td><td>low</td><td>granted, held_by_other, cancelled, failed</td></tr>
  * <tr><td>{@code lease.waited.for}</td><td>high</td><td>who held the key meanwhile, in this order; missing if it was free</td></tr>
  * </table>
@@ -111,7 +111,7 @@ public final class ObservedLeaseClient implements LeaseClient {
 
         private Wait(LeaseSpec asked) {
             spec = asked.onHeldByOther(noting(holders));
-            String key = group.apply(asked.key());
+            String key = KeyTags.of(asked.key(), group);
             observation = Observation.createNotStarted("leasehold.wait", registry)
                     .contextualName("acquire " + key)
                     .lowCardinalityKeyValue("lease.key", key)

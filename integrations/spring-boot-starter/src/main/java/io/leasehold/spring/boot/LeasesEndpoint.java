@@ -6,15 +6,22 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
+import io.leasehold.recipe.RecipeKey;
+import io.leasehold.recipe.RecipeStatus;
 import io.leasehold.spring.LeaderOnlyBeans;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
@@ -35,29 +42,55 @@ final class LeasesEndpoint {
     }
 
     /**
-     * A key that is in use.
+     * A key that is in use, or a recipe.
      *
-     * @param holder who holds it
+     * @param holder who holds it; of a recipe, a summary such as {@code 2 of 3 held}
      * @param here whether this instance does
-     * @param token of the grant
-     * @param since by the holder's clock
+     * @param token of the grant; empty for a recipe
+     * @param since by the holder's clock; of a recipe, its oldest lease
      * @param waiting how many wait for it
      */
     record Held(String key, String holder, boolean here, String token, Instant since, int waiting) {}
 
     @ReadOperation
     List<Held> leases() throws InterruptedException {
-        Set<String> here = client.held().stream().map(Lease::key).collect(Collectors.toSet());
+        Set<String> here = keysHere();
         Map<String, Held> leases = new TreeMap<>();
+        Map<String, List<LeaseRecord>> recipes = new HashMap<>();
+        for (LeaseRecord record : inUse("")) {
+            RecipeKey.parse(record.key())
+                    .ifPresentOrElse(
+                            key -> recipes.computeIfAbsent(key.recipe(), recipe -> new ArrayList<>())
+                                    .add(record),
+                            () -> leases.put(record.key(), held(record, here.contains(record.key()))));
+        }
+        recipes.forEach((recipe, records) -> leases.put(recipe, held(records, here)));
+        return List.copyOf(leases.values());
+    }
+
+    /** The single keys that begin with the path, also those of recipes. */
+    @ReadOperation
+    List<Held> keys(@Selector(match = Selector.Match.ALL_REMAINING) String[] path) throws InterruptedException {
+        Set<String> here = keysHere();
+        return inUse(String.join("/", path)).stream()
+                .map(record -> held(record, here.contains(record.key())))
+                .toList();
+    }
+
+    private Set<String> keysHere() {
+        return client.held().stream().map(Lease::key).collect(Collectors.toSet());
+    }
+
+    private Collection<LeaseRecord> inUse(String prefix) throws InterruptedException {
+        Map<String, LeaseRecord> inUse = new TreeMap<>();
         client.admin()
                 .scan(
-                        "",
+                        prefix,
                         TIMEOUT,
                         (records, unreadable) -> records.stream()
                                 .filter(LeaseRecord::namesLease)
-                                .forEach(
-                                        record -> leases.put(record.key(), held(record, here.contains(record.key())))));
-        return List.copyOf(leases.values());
+                                .forEach(record -> inUse.put(record.key(), record)));
+        return inUse.values();
     }
 
     private static Held held(LeaseRecord record, boolean here) {
@@ -70,6 +103,19 @@ final class LeasesEndpoint {
                 record.queue().size());
     }
 
+    private Held held(List<LeaseRecord> recipe, Set<String> here) {
+        Instant now = Instant.ofEpochMilli(client.clock().wallMillis());
+        RecipeStatus status =
+                RecipeStatus.of(recipe, record -> !record.expiresAt().isAfter(now));
+        return new Held(
+                status.recipe(),
+                status.text(),
+                recipe.stream().anyMatch(record -> RecipeKey.isAtWork(record) && here.contains(record.key())),
+                "",
+                Collections.min(recipe.stream().map(LeaseRecord::acquiredAt).toList()),
+                status.waiting());
+    }
+
     /**
      * Lets this instance resign if it leads the key with {@link io.leasehold.spring.LeaderOnly} beans. Any other lease ends after its ttl, when
      * its holder surely knows.
@@ -77,6 +123,10 @@ final class LeasesEndpoint {
     @DeleteOperation
     void revoke(@Selector(match = Selector.Match.ALL_REMAINING) String[] path) throws InterruptedException {
         String key = String.join("/", path);
+        if (RecipeKey.isRecipe(key)) {
+            String why = "'" + key + "' is a recipe; DELETE one of its keys, which a GET of this path shows";
+            throw new InvalidEndpointRequestException(why, why);
+        }
         boolean isResigning = leaders.resign(key)
                 .toCompletableFuture()
                 .completeOnTimeout(true, TIMEOUT.toSeconds(), TimeUnit.SECONDS)

@@ -10,11 +10,13 @@ import io.leasehold.FencingToken;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
+import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderOpener;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.jdbc.JdbcLeases;
 import io.leasehold.micrometer.ObservedLeaseClient;
+import io.leasehold.recipe.Permits;
 import io.leasehold.spring.CurrentLease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.Leased;
@@ -35,6 +37,7 @@ import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
@@ -185,6 +188,27 @@ class StarterTest {
                         .as("nobody else may work before the holder knows")
                         .hasSize(1);
                 await().until(() -> !lease.isHeld());
+            }
+        });
+    }
+
+    @Test
+    void operatorsSeeARecipeAsOneThingAndItsKeysBelowIt() {
+        application.withPropertyValues(uri, "leasehold.holder=ann").run(context -> {
+            Permits exports = Permits.of(context.getBean(LeaseClient.class), LeaseSpec.of("exports"), 3);
+            LeasesEndpoint endpoint = context.getBean(LeasesEndpoint.class);
+            String[] recipe = {"exports", "~permits"};
+            try (Lease first = exports.acquire();
+                    Lease second = exports.acquire()) {
+                assertThat(endpoint.leases())
+                        .extracting(LeasesEndpoint.Held::key, LeasesEndpoint.Held::holder, LeasesEndpoint.Held::here)
+                        .containsExactly(tuple("exports/~permits", "2 of 3 held", true));
+                assertThat(endpoint.keys(recipe))
+                        .extracting(LeasesEndpoint.Held::key, LeasesEndpoint.Held::holder)
+                        .containsExactlyInAnyOrder(tuple(first.key(), "ann"), tuple(second.key(), "ann"));
+                assertThatThrownBy(() -> endpoint.revoke(recipe))
+                        .isInstanceOf(InvalidEndpointRequestException.class)
+                        .hasMessageContaining("DELETE one of its keys");
             }
         });
     }
