@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class ChildProcess implements AutoCloseable {
 
+    /** The variable with KEY. If the lease is one of a recipe, {@link #begin} sets it to the key of that lease. */
+    static final String KEY = "LEASEHOLD_KEY";
+
     /**
      * Prepares COMMAND in the best way that this system has. COMMAND starts with {@link #begin}.
      *
@@ -70,7 +73,7 @@ abstract class ChildProcess implements AutoCloseable {
                 lockFile,
                 pid,
                 hasShell ? InheritedDescriptors.redirections() : "");
-        return new Plain(JobEnvironment.ofThisProcess().throughShell(line, command));
+        return new Plain(JobEnvironment.ofThisProcess().throughShell(line, command), false);
     }
 
     private static void warnOfLostVariables(Console console) {
@@ -177,6 +180,7 @@ abstract class ChildProcess implements AutoCloseable {
 
         private final LeaseClock clock = LeaseClock.system();
         private final Duration graceAfterLoss;
+        private final String key;
         private final Path fifo;
         private final FileChannel go;
         private final Process process;
@@ -197,6 +201,7 @@ abstract class ChildProcess implements AutoCloseable {
         InSession(List<String> command, Map<String, String> environment, Duration graceAfterLoss)
                 throws IOException, InterruptedException {
             this.graceAfterLoss = graceAfterLoss;
+            this.key = environment.getOrDefault(KEY, "");
             Path directory = Files.createTempDirectory("leasehold-");
             this.fifo = directory.resolve("go");
             try {
@@ -258,7 +263,9 @@ abstract class ChildProcess implements AutoCloseable {
 
         @Override
         void begin(Fence fence) {
-            String line = fence.token().text() + " " + fence.text() + "\n";
+            // what a recipe adds to its name is ASCII, unlike the name
+            String line = fence.token().text() + " " + fence.text() + " "
+                    + fence.key().substring(key.length()) + "\n";
             try {
                 go.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.US_ASCII)));
             } catch (IOException e) {
@@ -402,16 +409,18 @@ abstract class ChildProcess implements AutoCloseable {
     static final class Plain extends ChildProcess {
 
         private final ProcessBuilder builder;
+        private final boolean setsKey;
         private @Nullable Process process;
 
         Plain(List<String> command, Map<String, String> environment) {
-            this(new ProcessBuilder(command).inheritIO());
+            this(new ProcessBuilder(command).inheritIO(), true);
             JobEnvironment.ofThisProcess().restore(builder);
             builder.environment().putAll(environment);
         }
 
-        private Plain(ProcessBuilder builder) {
+        private Plain(ProcessBuilder builder, boolean setsKey) {
             this.builder = builder;
+            this.setsKey = setsKey;
         }
 
         @Override
@@ -424,6 +433,9 @@ abstract class ChildProcess implements AutoCloseable {
 
         @Override
         void begin(Fence fence) {
+            if (setsKey) {
+                builder.environment().put(KEY, fence.key());
+            }
             builder.environment().put("LEASEHOLD_TOKEN", fence.token().text());
             builder.environment().put("LEASEHOLD_FENCE", fence.text());
             process = start(builder);

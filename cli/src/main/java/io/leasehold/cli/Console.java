@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.leasehold.LeaseException;
 import io.leasehold.Secrets;
+import io.leasehold.recipe.CountMismatchException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -181,6 +182,7 @@ final class Console {
         String message = e.getMessage();
         boolean isForUsers = e instanceof LeaseException
                 || e instanceof IllegalArgumentException
+                || e instanceof CountMismatchException
                 || (e instanceof UncheckedIOException
                         && !String.valueOf(e.getCause()).equals(message));
         return isForUsers && message != null ? message : e.toString();

@@ -11,6 +11,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
 import io.leasehold.fencing.FencingGate;
+import io.leasehold.recipe.RecipeKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -59,7 +61,13 @@ final class ExecCommands {
                     first instead:
                       sudo leasehold exec --provider URI KEY -- COMMAND
 
-                    You may use a new KEY for each run or order. 'leasehold forget' deletes the records of unused keys.
+                    With --permits, --shared or --exclusive, the lease is of a key that is derived from KEY, such as \
+                    KEY/~permits/permit-2. The variables describe that lease, so tokens of different permits have no order. \
+                    A command without these options does not wait for commands with them, nor they for it. If a reader has \
+                    lost its lease, leasehold exits with 79 even if COMMAND has succeeded: discard what it has read.
+
+                    You may use a new KEY for each run or order. With --short-lived, its record is deleted at the end. \
+                    'leasehold forget' deletes the records of other unused keys.
 
                     Some systems, such as macOS, have no /proc, setsid, mkfifo, or shell (bash or busybox). There, COMMAND is \
                     stopped when the lease is lost, but it runs on when leasehold is killed or stopped.""",
@@ -70,11 +78,17 @@ final class ExecCommands {
                       leasehold exec --wait 0 nightly-report -- ./job.sh
                     Wait as a standby that takes over:
                       leasehold exec --wait forever leader -- ./serve.sh
+                    Run at most three exports at a time:
+                      leasehold exec --permits 3 exports -- ./export.sh
+                    Let many read, or one write:
+                      leasehold exec --shared orders -- ./report.sh
+                      leasehold exec --exclusive orders -- ./compact.sh
                     Print the token of the lease:
                       leasehold exec demo -- sh -c 'echo "I am $LEASEHOLD_TOKEN"'""",
             customSynopsis = """
                     leasehold exec [--provider URI] [--ttl TIME] [--wait TIME] [--term N|latest]
-                                          [--grace TIME] [--at-most-for TIME] [--json] KEY -- COMMAND...""")
+                                          [--grace TIME] [--at-most-for TIME] [--short-lived] [--json]
+                                          [--permits N | --shared | --exclusive] KEY -- COMMAND...""")
     static final class ExecCommand extends LeasedCommand {
 
         @Option(names = "--wait", paramLabel = "TIME", defaultValue = "1m", description = """
@@ -82,11 +96,30 @@ final class ExecCommands {
                 leasehold stays for its ttl and takes over, or for two if a named successor does not come. Default: ${DEFAULT-VALUE}.""")
         private Duration timeout = Arguments.FOREVER;
 
+        @Option(names = "--short-lived", description = """
+                Delete the record of KEY at the end, because KEY is probably never used again. Its tokens still grow.""")
+        private boolean isShortLived;
+
+        @Mixin
+        final RecipeOptions recipe = new RecipeOptions();
+
         @Override
         public Integer call() throws IOException, InterruptedException {
             validate();
+            recipe.validate(spec());
             Arguments.requireAtLeast(Duration.ZERO, "--wait", timeout);
             return acquireAndRun(new ChildProcess.Signals(), timeout, lease -> {});
+        }
+
+        @Override
+        LeaseSpec spec() {
+            return isShortLived ? super.spec().shortLived() : super.spec();
+        }
+
+        @Override
+        Lease acquire(LeaseClient client, Duration patience) throws InterruptedException {
+            Optional<Lease> ofRecipe = recipe.acquire(client, spec(), patience);
+            return ofRecipe.isPresent() ? ofRecipe.get() : super.acquire(client, patience);
         }
     }
 
@@ -201,7 +234,7 @@ final class ExecCommands {
             String unusedUri = resolve("", System.getenv());
         }
 
-        private LeaseSpec spec() {
+        LeaseSpec spec() {
             LeaseSpec spec = LeaseSpec.of(key).ttl(ttl).waitOutDeadHolder();
             spec = atMostFor == null ? spec : spec.atMostFor(atMostFor);
             return term.equals("latest") ? spec.latestTerm() : spec.term(Arguments.term(term));
@@ -217,8 +250,7 @@ final class ExecCommands {
                             .holder(holder)
                             .keepLeasesAtShutdown()
                             .open()) {
-                Lease lease =
-                        timeout.equals(Arguments.FOREVER) ? client.acquire(spec()) : client.acquire(spec(), timeout);
+                Lease lease = acquire(client, timeout);
                 onAcquired.accept(lease);
                 return runWhileHeld(signals, child, lease);
             } catch (InterruptedException e) {
@@ -227,8 +259,12 @@ final class ExecCommands {
             }
         }
 
+        Lease acquire(LeaseClient client, Duration patience) throws InterruptedException {
+            return patience.equals(Arguments.FOREVER) ? client.acquire(spec()) : client.acquire(spec(), patience);
+        }
+
         private ChildProcess prepareChild() throws IOException, InterruptedException {
-            Map<String, String> environment = Map.of("LEASEHOLD_KEY", key, "LEASEHOLD_HOLDER", holder.text());
+            Map<String, String> environment = Map.of(ChildProcess.KEY, key, "LEASEHOLD_HOLDER", holder.text());
             // others get KEY a fifth of the ttl after the loss; the rest of it is for clocks that run at other rates
             Duration graceAfterLoss = Durations.min(grace, shortestLife().dividedBy(10));
             return ChildProcess.prepare(command, environment, graceAfterLoss, console);
@@ -316,6 +352,7 @@ final class ExecCommands {
                 throw new IllegalArgumentException("there is no fence: set LEASEHOLD_FENCE or use --fence");
             }
             Fence parsed = Fence.parse(fence);
+            requireNoReader(parsed);
             ChildProcess.Signals signals = new ChildProcess.Signals();
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(this::reportWriter);
             try {
@@ -325,6 +362,16 @@ final class ExecCommands {
                 throw e;
             } finally {
                 isWaiting.set(false);
+            }
+        }
+
+        /** The gate would let a reader pass at any time, because each seat has tokens of its own. */
+        private static void requireNoReader(Fence fence) {
+            if (RecipeKey.parse(fence.key())
+                    .filter(key -> key.kind() == RecipeKey.Kind.READWRITE && key.part() == RecipeKey.Part.SEAT)
+                    .isPresent()) {
+                throw new IllegalArgumentException("'" + fence.key()
+                        + "' is the lease of a reader, which allows no write; use 'leasehold exec --exclusive'");
             }
         }
 

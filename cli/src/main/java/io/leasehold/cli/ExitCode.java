@@ -8,6 +8,7 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.StaleTokenException;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.recipe.CountMismatchException;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
@@ -23,7 +24,7 @@ import picocli.CommandLine.ParameterException;
         exitCodeList = {
             "0:success; exec and gate: the exit code of COMMAND, or 128+N if signal N ended it",
             "1:check and tck: a promise was broken; it is printed",
-            "64:wrong usage or argument; nothing was sent or changed",
+            "64:wrong usage or argument, or a holder has another --permits; nothing was changed",
             "65:a stored record or a file is damaged or not ours; it was left as it is",
             "69:the provider cannot be reached; nothing changed",
             "70:an error in leasehold itself",
@@ -46,17 +47,18 @@ final class ExitCode {
     static final int LEASE_LOST = 79;
     static final int NOT_FOUND = 127;
 
-    private static final Map<Class<? extends Exception>, Integer> BY_EXCEPTION = Map.of(
-            IllegalArgumentException.class, 64,
-            ParameterException.class, 64,
-            InvalidLeaseRecordException.class, 65,
-            LeaseUnavailableException.class, 69,
-            LeaseOutcomeUnknownException.class, 74,
-            LeaseHeldByOtherException.class, 75,
-            LeaseFencedException.class, 77,
-            StaleTokenException.class, 77,
-            UnsafeBackendException.class, 78,
-            LeaseLostException.class, LEASE_LOST);
+    private static final Map<Class<? extends Exception>, Integer> BY_EXCEPTION = Map.ofEntries(
+            Map.entry(IllegalArgumentException.class, 64),
+            Map.entry(ParameterException.class, 64),
+            Map.entry(CountMismatchException.class, 64),
+            Map.entry(InvalidLeaseRecordException.class, 65),
+            Map.entry(LeaseUnavailableException.class, 69),
+            Map.entry(LeaseOutcomeUnknownException.class, 74),
+            Map.entry(LeaseHeldByOtherException.class, 75),
+            Map.entry(LeaseFencedException.class, 77),
+            Map.entry(StaleTokenException.class, 77),
+            Map.entry(UnsafeBackendException.class, 78),
+            Map.entry(LeaseLostException.class, LEASE_LOST));
 
     static int of(Exception e) {
         return BY_EXCEPTION.entrySet().stream()

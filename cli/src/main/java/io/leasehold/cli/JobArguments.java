@@ -15,7 +15,7 @@ final class JobArguments {
 
     /**
      * Puts {@code --} before COMMAND. The exception is a line that has a later {@code --}, or one of our options with a value behind COMMAND, such as
-     * {@code exec k job --ttl 5s}. Those have always been ours and stay so, with a warning.
+     * {@code exec k job --ttl 5s}. Those have always been ours and stay so, with a warning. {@code --permits} has always been the job's there.
      *
      * @param args what follows the name of our command
      */
@@ -26,6 +26,7 @@ final class JobArguments {
         List<String> taken = beforeEnd.stream()
                 .map(word -> word.split("=", 2)[0])
                 .filter(word -> word.equals(END) || takesValue(ours, word))
+                .filter(word -> !word.equals(RecipeOptions.PERMITS))
                 .toList();
         if (taken.isEmpty()) {
             List<String> separated = new ArrayList<>(args);

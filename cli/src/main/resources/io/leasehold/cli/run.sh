@@ -3,7 +3,9 @@
 #   $2  the redirections that give COMMAND its descriptors
 #   $3… COMMAND
 exec 3<>"$1" 4<"$1" 3>&-
-IFS=' ' read -r LEASEHOLD_TOKEN LEASEHOLD_FENCE <&4 || exit 143
+IFS=' ' read -r LEASEHOLD_TOKEN LEASEHOLD_FENCE LEASEHOLD_PART <&4 || exit 143
+LEASEHOLD_KEY=$LEASEHOLD_KEY$LEASEHOLD_PART # a recipe derives its keys from KEY
+unset LEASEHOLD_PART
 exec 4<&-
 eval "exec $2"
 shift 2

@@ -30,6 +30,8 @@ class JobArgumentsTest {
         "--ttl 5s --json k --wait=0 job -h, --ttl 5s --json k --wait=0 -- job -h",
         "k -- job --ttl 5s -- -h, k -- job --ttl 5s -- -h",
         "-- k job -h, -- k job -h",
+        "k job --permits 3 --shared, k -- job --permits 3 --shared",
+        "--permits 3 --short-lived k job, --permits 3 --short-lived k -- job",
         "k -h, k -h"
     })
     void allThatFollowsTheProgramIsTheJobs(String typed, String read) {
