@@ -3,6 +3,7 @@ package io.leasehold.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.LeaseSpec;
 import io.leasehold.TextFile;
+import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recordstore.json.RecordCodec;
 import java.io.Closeable;
 import java.io.IOException;
@@ -128,7 +129,11 @@ final class ImportFile implements Closeable {
         } catch (IllegalArgumentException e) {
             throw foreign(place);
         }
-        highestTerm = Math.max(highestTerm, termOf(key, line, fields, place));
+        // a recipe keeps the record of its size one term above its seats, and no resource sees a token of it
+        boolean isSize = RecipeKey.parse(key)
+                .filter(part -> part.part() == RecipeKey.Part.SIZE)
+                .isPresent();
+        highestTerm = Math.max(highestTerm, termOf(key, line, fields, place) - (isSize ? 1 : 0));
         keys.add(key, key);
     }
 
