@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -46,7 +47,9 @@ final class AdminCommands {
                     the next grant.
 
                     With --successor, KEY is then reserved for HOLDER for another ttl. 'leasehold inspect KEY' shows who \
-                    waits.""",
+                    waits.
+
+                    The name of a recipe revokes nothing. Give one of its keys, which 'leasehold list --keys' shows.""",
             footer = "  leasehold revoke nightly-report --why 'hangs since noon, see the incident log'")
     static final class RevokeCommand extends ProviderCommand {
 
@@ -78,14 +81,25 @@ final class AdminCommands {
                     now ? Urgency.NOW : Urgency.AFTER_TTL,
                     Optional.ofNullable(successor).map(HolderId::of));
             Optional<LeaseRecord> revoked;
+            List<RecipeView> recipes;
             try (LeaseClient client = open()) {
                 revoked = client.admin().revoke(key, order, TIMEOUT);
+                recipes = revoked.isPresent() ? List.of() : RecipeSearch.find(client, key);
             }
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("revoked", revoked.isPresent());
             fields.put("waivesP3", now);
             revoked.ifPresent(record -> fields.put("record", new RecordView(record, Instant.now()).fields()));
-            print(sentence(key, order, revoked), fields);
+            StringBuilder text = new StringBuilder(sentence(key, order, revoked));
+            for (RecipeView recipe : recipes) {
+                text.append("\n").append(recipe.label());
+                text.append("\nrevoke each lease of this recipe by its own key; ")
+                        .append(recipe.advice());
+            }
+            if (!recipes.isEmpty()) {
+                fields.put("recipes", recipes.stream().map(RecipeView::fields).toList());
+            }
+            print(text.toString(), fields);
             return ExitCode.OK;
         }
 

@@ -21,6 +21,8 @@ final class Listing implements Closeable {
     private final boolean isJson;
     private final SortedLines lines = new SortedLines();
 
+    private final RecipeSums recipes = new RecipeSums();
+
     /** Of all columns but the last. */
     private final int[] widths =
             HEADING.stream().limit(HEADING.size() - 1).mapToInt(String::length).toArray();
@@ -38,7 +40,20 @@ final class Listing implements Closeable {
             lines.add(order, Console.toJson(view.fields()));
             return;
         }
-        List<String> cells = List.of(view.state(), view.token(), view.holder(), view.label());
+        add(order, List.of(view.state(), view.token(), view.holder(), view.label()));
+    }
+
+    /** Counts a key in the row of its recipe. Only for text. */
+    void addTo(String recipe, RecordView key) {
+        recipes.add(recipe, key);
+    }
+
+    private void add(RecipeView recipe) {
+        // a plain key may have the text of the recipe, but no key has a line end
+        add("0" + recipe.status().recipe() + SEPARATOR, List.of(recipe.state(), "-", "-", recipe.label()));
+    }
+
+    private void add(String order, List<String> cells) {
         for (int i = 0; i < widths.length; i++) {
             widths[i] = Math.max(widths[i], cells.get(i).length());
         }
@@ -48,6 +63,7 @@ final class Listing implements Closeable {
 
     /** Stops when nobody reads the output any more. */
     void print() {
+        recipes.forEach(this::add);
         Iterator<String> sorted = lines.sorted();
         if (isJson) {
             while (sorted.hasNext() && !console.isBroken()) {
@@ -82,6 +98,8 @@ final class Listing implements Closeable {
 
     @Override
     public void close() throws IOException {
-        lines.close();
+        try (recipes) {
+            lines.close();
+        }
     }
 }

@@ -4,8 +4,10 @@ import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.recipe.RecipeKey;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -14,6 +16,10 @@ import java.util.Map;
  * @param damage why the record cannot be read; empty if it can
  */
 record RecordView(LeaseRecord record, Instant now, String damage) {
+
+    /** The order in which states need attention. */
+    static final List<String> STATES =
+            List.of("unreadable", "overdue", "revoked", "reserved", "held", "free", "unused");
 
     RecordView(LeaseRecord record, Instant now) {
         this(record, now, "");
@@ -104,6 +110,7 @@ record RecordView(LeaseRecord record, Instant now, String damage) {
         if (!record.attributes().isEmpty()) {
             fields.put("attributes", record.attributes());
         }
+        RecipeKey.parse(key()).ifPresent(part -> fields.put("recipe", part.recipe()));
         return fields;
     }
 }

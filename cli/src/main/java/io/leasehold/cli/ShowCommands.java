@@ -37,7 +37,10 @@ final class ShowCommands {
                       revoked   An operator took it away from its holder.
                       overdue   The holder should have extended its lease by now.
                     This command uses the clock of this host. A client that waits for KEY decides by its own clock when an \
-                    overdue lease ends.""",
+                    overdue lease ends.
+
+                    If nobody holds KEY and it is the name of a recipe, such as that of 'exec --permits', a summary of the \
+                    recipe follows.""",
             footer = "  leasehold inspect --json nightly-report")
     static final class InspectCommand extends ProviderCommand {
 
@@ -49,10 +52,17 @@ final class ShowCommands {
             try (LeaseClient client = open()) {
                 LeaseRecord record = client.inspect(key).orElseGet(() -> LeaseRecord.neverUsed(key));
                 Map<String, Object> fields = new RecordView(record, Instant.now()).fields();
+                List<RecipeView> recipes = record.namesLease() ? List.of() : RecipeSearch.find(client, key);
                 if (json) {
+                    if (!recipes.isEmpty()) {
+                        fields.put(
+                                "recipes",
+                                recipes.stream().map(RecipeView::fields).toList());
+                    }
                     console.json(fields);
                 } else {
                     console.fields(fields);
+                    recipes.forEach(recipe -> console.line("\n" + recipe.label() + "\n" + recipe.advice()));
                 }
                 return ExitCode.OK;
             }
@@ -62,12 +72,21 @@ final class ShowCommands {
     @Command(
             name = "list",
             header = "List all keys that were ever used.",
-            description = "Records that cannot be read come last, each with the reason.",
-            footer = "  leasehold list orders/")
+            description = """
+                    Records that cannot be read come last, each with the reason.
+
+                    The keys of a recipe share one row, such as 'exports/~permits: 2 of 3 held'. It has the state of the key \
+                    that needs attention most. To see the keys of one recipe, give it as PREFIX with a slash at its end. \
+                    With --json, each key has its own line.""",
+            footerHeading = "%nExamples:%n",
+            footer = {"  leasehold list orders/", "  leasehold list exports/~permits/"})
     static final class ListCommand extends ProviderCommand {
 
         @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Show only keys that start with PREFIX.")
         private String prefix = "";
+
+        @Option(names = "--keys", description = "Show each key of a recipe in a row of its own.")
+        private boolean showsKeys;
 
         @Override
         public Integer call() throws IOException, InterruptedException {
@@ -76,7 +95,7 @@ final class ShowCommands {
                         Progress progress = new Progress(console, "read")) {
                     client.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
                         Instant now = Instant.now();
-                        records.forEach(record -> listing.add(new RecordView(record, now)));
+                        records.forEach(record -> add(new RecordView(record, now), listing));
                         unreadable.forEach(damage -> listing.add(RecordView.of(damage)));
                         progress.add(records.size());
                     });
@@ -84,6 +103,12 @@ final class ShowCommands {
                 listing.print();
             }
             return ExitCode.OK;
+        }
+
+        private void add(RecordView key, Listing listing) {
+            RecipeView.recipeOf(key, prefix)
+                    .filter(recipe -> !json && !showsKeys)
+                    .ifPresentOrElse(recipe -> listing.addTo(recipe, key), () -> listing.add(key));
         }
     }
 

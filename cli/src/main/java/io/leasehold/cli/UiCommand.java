@@ -52,7 +52,7 @@ import picocli.CommandLine.Option;
         header = "Show the keys of a provider on a web page, until you interrupt it.",
         description = """
                 The page shows who holds which key since when, how much time is left, who waits, and what was lost in the last \
-                hour and why. It knows only what this command has seen since it started.
+                hour and why. It knows only what this command has seen since it started. A recipe is one row; a click on it shows its keys.
 
                 Everybody who can reach the address can read the page, also other users of this host. By default, only this \
                 host can. There is no TLS: for other hosts, use an SSH tunnel or a proxy with TLS and a login.
@@ -68,10 +68,6 @@ final class UiCommand extends ProviderCommand {
     private static final int BROWSERS_AT_A_TIME = 16;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final Duration FIRST_PERIOD = Duration.ofMillis(200);
-
-    /** The order in which states need attention. */
-    private static final List<String> STATES =
-            List.of("unreadable", "overdue", "revoked", "reserved", "held", "free", "unused");
 
     private static final Map<String, String> FILES = Map.of(
             "ui.html", "text/html; charset=utf-8",
@@ -300,19 +296,21 @@ final class UiCommand extends ProviderCommand {
     /** What the last look has shown, as far as a browser wants it. */
     private Map<String, Object> leases(Map<String, String> query, Instant now) {
         Result result = monitor.result();
-        List<Row> rows = new ArrayList<>();
-        result.keys().forEach(seen -> rows.add(new Row(result.view(seen, now), seen.since())));
-        result.unreadable().forEach(record -> rows.add(new Row(RecordView.of(record), Instant.EPOCH)));
+        List<PageRow> keys = new ArrayList<>();
+        result.keys().forEach(seen -> keys.add(PageRow.of(result.view(seen, now), seen.since())));
+        result.unreadable().forEach(record -> keys.add(PageRow.of(RecordView.of(record), Instant.EPOCH)));
         String find = query.getOrDefault("find", "").toLowerCase(Locale.ROOT);
-        List<Row> found =
+        boolean sumsUp = query.containsKey("recipes");
+        List<PageRow> rows = sumsUp ? PageRow.withRecipes(keys, key -> RecipeView.recipeOf(key, prefix)) : keys;
+        List<PageRow> found =
                 rows.stream().filter(row -> find.isEmpty() || row.has(find)).toList();
         Map<String, Integer> states = new LinkedHashMap<>();
-        STATES.forEach(state -> states.put(state, 0));
+        RecordView.STATES.forEach(state -> states.put(state, 0));
         found.forEach(row -> states.merge(row.state(), 1, Integer::sum));
         String state = query.getOrDefault("state", "");
-        List<Row> chosen = found.stream()
+        List<PageRow> chosen = found.stream()
                 .filter(row -> state.isEmpty() || row.state().equals(state))
-                .sorted(Row.order(query.getOrDefault("sort", "")))
+                .sorted(PageRow.order(query.getOrDefault("sort", "")))
                 .toList();
         List<Change> changes = Stream.concat(
                         result.losses().stream(), query.containsKey("all") ? result.others().stream() : Stream.empty())
@@ -328,7 +326,7 @@ final class UiCommand extends ProviderCommand {
         result.firstLook().ifPresent(first -> answer.put("firstLook", first));
         result.lastLook().ifPresent(last -> answer.put("lastLook", last));
         monitor.outage(now).ifPresent(outage -> answer.put("outage", outage));
-        answer.put("keys", rows.size());
+        answer.put("keys", keys.size());
         answer.put("hasAllKeys", result.hasAllKeys());
         answer.put("states", states);
         answer.put("found", chosen.size());
@@ -336,7 +334,7 @@ final class UiCommand extends ProviderCommand {
                 "leases",
                 chosen.stream()
                         .limit(limit(query, "rows", 100))
-                        .map(row -> row.view().fields())
+                        .map(PageRow::fields)
                         .toList());
         answer.put("changes", changes.size());
         answer.put("latest", changes.stream().limit(limit(query, "changes", 5)).toList());
@@ -401,39 +399,5 @@ final class UiCommand extends ProviderCommand {
         String authority = origin.replaceFirst("^https?://", "");
         return authority.equalsIgnoreCase(host)
                 || names.contains(authority.toLowerCase(Locale.ROOT).replaceFirst(":\\d+$", ""));
-    }
-
-    /** A key on the page. Its state is kept, because it is needed often to count and to sort. */
-    private record Row(RecordView view, String state, Instant since) {
-
-        Row(RecordView view, Instant lastChange) {
-            this(view, view.state(), view.record().namesLease() ? view.record().acquiredAt() : lastChange);
-        }
-
-        private Instant until() {
-            return view.record().namesLease() ? view.record().expiresAt() : Instant.MAX;
-        }
-
-        /** Whether the key, its holder or a waiter has that text. */
-        boolean has(String lowerCase) {
-            Stream<String> waiters =
-                    view.record().queue().stream().map(waiter -> waiter.holder().text());
-            return Stream.concat(Stream.of(view.key(), view.holder()), waiters)
-                    .anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(lowerCase));
-        }
-
-        static Comparator<Row> order(String name) {
-            Comparator<Row> newest = Comparator.comparing(Row::since).reversed();
-            Comparator<Row> chosen = switch (name) {
-                case "key" -> Comparator.comparing(row -> row.view().key());
-                case "holder" -> Comparator.comparing(row -> row.view().holder());
-                case "since" -> newest;
-                case "left" -> Comparator.comparing(Row::until);
-                case "waiters" ->
-                    Comparator.comparing(row -> -row.view().record().queue().size());
-                default -> Comparator.comparing(row -> STATES.indexOf(row.state()));
-            };
-            return chosen.thenComparing(newest).thenComparing(row -> row.view().key());
-        }
     }
 }

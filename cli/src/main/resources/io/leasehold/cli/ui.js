@@ -61,7 +61,10 @@ function duration(millis) {
 }
 
 const plural = (count, one, many) => count.toLocaleString('en') + ' ' + (count === 1 ? one : many);
-const isTaken = lease => ['held', 'overdue', 'revoked'].includes(lease.state);
+const isRecipe = row => 'summary' in row;
+const isTaken = lease => !isRecipe(lease) && ['held', 'overdue', 'revoked'].includes(lease.state);
+/** Whether the search is for the keys of a recipe, such as exports/~permits/. */
+const wantsSingleKeys = () => /\/~[a-z]+\//i.test(wanted.find);
 
 async function look() {
   clearTimeout(timer);
@@ -69,6 +72,7 @@ async function look() {
   const mine = ++turn;
   const query = new URLSearchParams({ find: wanted.find, state: wanted.state, sort: wanted.sort, rows: wanted.rows, changes: wanted.changes });
   if (wanted.all) query.set('all', '');
+  if (!wantsSingleKeys()) query.set('recipes', '');
   try {
     const answer = await fetch('leases?' + query, { signal: AbortSignal.timeout(10_000) });
     if (!answer.ok) throw new Error(await answer.text());
@@ -178,9 +182,12 @@ function showStates() {
 
 const rows = new Map();
 
+/** A plain key may have the text of a recipe, but no key has a line end. */
+const idOf = lease => isRecipe(lease) ? lease.key + '\n' : lease.key;
+
 /** Keeps the row of a key, so that the focus stays on it. */
 function rowOf(lease) {
-  let row = rows.get(lease.key);
+  let row = rows.get(idOf(lease));
   if (!row) {
     row = element('tr');
     row.setAttribute('role', 'row');
@@ -189,28 +196,40 @@ function rowOf(lease) {
       cell.setAttribute('role', 'cell');
       row.append(cell);
     }
-    const [, key, , , left] = row.children;
+    const [, key, holder, since, left] = row.children;
+    if (isRecipe(lease)) { // it has no times, and its summary needs the room
+      holder.colSpan = 3;
+      since.hidden = left.hidden = true;
+    }
     const button = element('button', '', element('span', 'clamp', foreign(lease.key)));
     button.type = 'button';
-    button.addEventListener('click', () => openLease(row.lease));
+    button.addEventListener('click', () => isRecipe(row.lease) ? find(row.lease.key + '/') : openLease(row.lease));
     key.append(button);
     left.append(element('span', 'time'), element('div', 'gauge', element('div')));
   }
   row.lease = lease;
   const [state, , holder, , , waiting] = row.children;
   fill(state, lease.state, () => element('span', 'state ' + lease.state, lease.state));
-  const who = lease.state === 'unreadable' ? lease.why : lease.state === 'reserved' ? 'for ' + lease.reservedFor : isTaken(lease) ? lease.holder : '';
+  const who = isRecipe(lease) ? lease.summary : lease.state === 'unreadable' ? lease.why : lease.state === 'reserved' ? 'for ' + lease.reservedFor : isTaken(lease) ? lease.holder : '';
   fill(holder, who, () => who ? element('span', 'clamp', foreign(who)) : '');
   const waiters = lease.waiters ?? [];
-  fill(waiting, waiters.join('\n'), () => waiters.length
+  if (isRecipe(lease)) fill(waiting, lease.waiting ? String(lease.waiting) : '');
+  else fill(waiting, waiters.join('\n'), () => waiters.length
     ? [String(waiters.length), element('span', 'aside clamp', 'first ', foreign(waiters[0]))] : '');
   return row;
+}
+
+/** Searches as if the text had been typed. */
+function find(text) {
+  $('find').value = text;
+  wanted.find = text;
+  look();
 }
 
 function showRows() {
   const body = $('rows');
   const focused = document.activeElement;
-  const shown = new Map(last.leases.map(lease => [lease.key, rowOf(lease)]));
+  const shown = new Map(last.leases.map(lease => [idOf(lease), rowOf(lease)]));
   let i = 0;
   for (const row of shown.values()) {
     if (body.children[i] !== row) body.insertBefore(row, body.children[i] ?? null);
@@ -221,12 +240,13 @@ function showRows() {
   shown.forEach((row, key) => rows.set(key, row));
   if (focused !== document.activeElement && body.contains(focused)) focused.focus({ preventScroll: true });
 
+  $('back').hidden = !wantsSingleKeys();
   $('none').hidden = last.found > 0;
   fill($('none'), !last.lastLook ? 'Waiting for the provider.' : !last.hasAllKeys ? 'Still reading the keys.'
     : last.keys === 0 ? 'No key was ever used.' : 'No key fits.');
   const hidden = last.found - last.leases.length;
   $('more').hidden = hidden <= 0;
-  fill($('more'), 'Show more of ' + plural(last.found, 'key', 'keys'));
+  fill($('more'), 'Show more of ' + plural(last.found, 'row', 'rows'));
 }
 
 /** The texts that change by themselves, between two answers. */
@@ -241,7 +261,7 @@ function showTimes() {
     const begin = Date.parse(taken ? lease.acquiredAt : '');
     fill(since, taken ? clock(begin) + duration(now() - begin) : '', () =>
       taken ? [clock(begin), element('span', 'aside', ' · ' + duration(now() - begin))] : '');
-    const runs = taken || lease.state === 'reserved';
+    const runs = taken || (lease.state === 'reserved' && !isRecipe(lease));
     const rest = runs ? Date.parse(lease.expiresAt) - now() : 0;
     fill(left.firstChild, !runs ? '' : duration(rest));
     left.lastChild.hidden = !runs;
@@ -340,6 +360,7 @@ async function change(event) {
 }
 
 $('find').addEventListener('input', () => { wanted.find = $('find').value.trim(); look(); });
+$('back').addEventListener('click', () => { find(''); $('find').focus(); });
 $('sort').addEventListener('change', () => { wanted.sort = $('sort').value; look(); });
 $('all').addEventListener('change', () => { wanted.all = $('all').checked; look(); });
 $('more').addEventListener('click', () => { wanted.rows = Math.min(2000, wanted.rows * 3); look(); });

@@ -8,6 +8,8 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
+import io.leasehold.recipe.Permits;
+import io.leasehold.recipe.ReadWriteLeases;
 import io.leasehold.tck.ServerProcess;
 import java.io.File;
 import java.io.IOException;
@@ -240,6 +242,33 @@ class UiCommandTest {
             patiently().untilAsserted(() -> assertThat(text("changes")).contains("handed over to bob"));
             bobs.join().close();
             others.join().close();
+        }
+    }
+
+    @Test
+    void aRecipeIsOneRowThatOpensItsKeys() throws Exception {
+        Permits exports = Permits.of(ann, spec("exports"), 2);
+        try (Lease first = exports.acquire(PATIENCE);
+                Lease second = exports.acquire(PATIENCE);
+                Lease read = ReadWriteLeases.of(bob, spec("catalogue")).acquireRead(PATIENCE);
+                Lease plain = bob.acquire(spec("nightly-report"), PATIENCE)) {
+            CompletableFuture<Lease> third = Permits.of(bob, spec("exports"), 2).acquireAsync(PATIENCE);
+            patiently().until(() -> row("exports/~permits").getText().contains("2 of 2 held, 1 waiting"));
+            patiently().until(() -> row("catalogue/~readwrite").getText().contains("1 reader"));
+            assertThat(text("rows")).doesNotContain("permit-", "queue-", "NaN", "undefined");
+            browser.executeScript("document.getElementById('keys').scrollIntoView()");
+            picture("recipes");
+            assertThat(answer("GET /leases?find=exports HTTP/1.1\r\nHost: localhost\r\n"))
+                    .as("programs get each key")
+                    .contains(first.key(), second.key())
+                    .doesNotContain("summary");
+
+            row("exports/~permits").findElement(By.tagName("button")).click();
+            patiently().until(() -> row(first.key()).getText().contains("ann"));
+            picture("keys-of-a-recipe");
+            browser.findElement(By.id("back")).click();
+            patiently().until(() -> row("exports/~permits").isDisplayed());
+            third.cancel(false);
         }
     }
 
