@@ -49,7 +49,7 @@ public final class Permits {
     /** Where a try finds out that a holder's process is gone, that is worth more tries. */
     private static final Duration POLL_FOR_GONE_HOLDER = Duration.ofMillis(250);
 
-    /** While a permit is free, those in the queue only pass through it. A caller waits so long for them, even if its timeout is shorter. */
+    /** While enough permits are free, those in the queue only pass through it. A caller waits so long for them, even if its timeout is shorter. */
     private static final Duration PASSAGE = Duration.ofSeconds(2);
 
     private final LeaseClient client;
@@ -96,7 +96,7 @@ public final class Permits {
     /**
      * Waits for a permit. Fails as {@link LeaseClient#acquire(LeaseSpec, Duration)} does.
      *
-     * @param timeout zero tries once. While a permit is free, the call waits up to two seconds in any case for those who came just before it
+     * @param timeout zero tries once. If a permit is left for it, the call waits up to two seconds in any case for those who came just before it
      * @throws LeaseHeldByOtherException if all permits are still taken, or others still wait in front
      * @throws CountMismatchException if somebody holds a permit, or waits for one, who counts on another number
      */
@@ -237,22 +237,29 @@ public final class Permits {
                     return free;
                 }
             }
-            if (wait.left().compareTo(PASSAGE) < 0 && hasFreePermit()) {
+            if (wait.left().compareTo(PASSAGE) < 0 && hasSparePermit(queue)) {
                 leastPatience = PASSAGE;
             }
             return Optional.empty();
         }
 
-        private boolean hasFreePermit() throws InterruptedException {
-            for (int number = 0; number < count; number++) {
+        /** Whether more permits are free than those in the queue need. One that was granted after the queue's key has gone to one of them. */
+        private boolean hasSparePermit(LeaseRecord queue) throws InterruptedException {
+            int inFront = queue.namesLease() ? 1 + queue.queue().size() : 0;
+            int free = 0;
+            for (int number = 0; number < count && free <= inFront; number++) {
                 Optional<LeaseRecord> held =
                         client.inspect(keys.key(Part.PERMIT, number)).filter(LeaseRecord::namesLease);
                 if (held.isEmpty()) {
-                    return true;
+                    free++;
+                } else {
+                    holders.put(number, held.get());
+                    if (inFront > 0 && held.get().acquiredAt().isAfter(queue.acquiredAt())) {
+                        inFront--;
+                    }
                 }
-                holders.put(number, held.get());
             }
-            return false;
+            return free > inFront;
         }
 
         /** Its grant also records the count for those who come later. */
