@@ -287,6 +287,7 @@ abstract class Call<R> {
         if (mayHaveForgotten) {
             floor = Math.max(
                     cleanup.generation() + 1, store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
+            floor = Math.max(floor, store.leastFirstGeneration());
         }
     }
 

@@ -372,6 +372,23 @@ public interface RecordStore extends AutoCloseable {
     }
 
     /**
+     * Tells the least generation of a key's first grant. If one counter numbers the writes of all keys, return the highest number that this store has seen.
+     * No generation is above the number of its write, so tokens then grow even if somebody deletes a record by hand. This needs
+     * {@link io.leasehold.Capability#FORGETS_KEYS} and no {@link #create}, because then a write precedes the first grant. Does not block.
+     */
+    default long leastFirstGeneration() {
+        return 1;
+    }
+
+    /**
+     * Tells whether a session may extend the lease of this key. If other programs judge the lease by its record alone, it must send its own heartbeats.
+     * Does not block.
+     */
+    default boolean allowsSession(String key) {
+        return true;
+    }
+
+    /**
      * Reads the clock that {@link Stored#age} comes from, for operators.
      *
      * @return empty if the store has no clock

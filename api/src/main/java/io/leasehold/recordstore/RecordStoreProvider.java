@@ -97,7 +97,9 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     @Override
     public HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException {
         requireOpen();
-        boolean mayNotShare = beat.mayBeShared() && !keeps(Capability.BATCHED_HEARTBEATS);
+        boolean mayNotShare = beat.mayBeShared()
+                && !(keeps(Capability.BATCHED_HEARTBEATS)
+                        && store.allowsSession(beat.guard().key()));
         return protocol.heartbeat(mayNotShare ? new Heartbeat(beat.guard(), beat.currentTerm()) : beat, timeout);
     }
 

@@ -31,6 +31,7 @@ final class Connection implements RecordStore {
     private final Machine machine;
     private final ServerLife life;
     private final List<Watch> watches = new ArrayList<>();
+    private long highestVersion = 1;
 
     Connection(World world, Machine machine) {
         this.world = world;
@@ -47,6 +48,7 @@ final class Connection implements RecordStore {
     }
 
     private Stored withAge(Row row) {
+        highestVersion = Math.max(highestVersion, row.version());
         Duration age = scenario.hasAges ? life.age(row.epoch(), row.writtenMicros()) : Duration.ZERO;
         return new Stored(row.record(), row.versionWithNote(), age);
     }
@@ -98,6 +100,7 @@ final class Connection implements RecordStore {
         record Result(Optional<Version> version, Optional<Row> row) {}
 
         Result result = call(what, timeout, () -> new Result(write.get(), instead.get()));
+        result.version().ifPresent(version -> highestVersion = Math.max(highestVersion, version.number()));
         boolean showsRecord = result.version().isEmpty() && scenario.refusalsShowRecord;
         return new Written(result.version(), showsRecord ? result.row().map(this::withAge) : Optional.empty());
     }
@@ -183,6 +186,16 @@ final class Connection implements RecordStore {
     }
 
     @Override
+    public long leastFirstGeneration() {
+        return scenario.numbersWrites ? highestVersion : 1;
+    }
+
+    @Override
+    public boolean allowsSession(String key) {
+        return scenario.allowsSession(key);
+    }
+
+    @Override
     public String mailbox() {
         boolean hasOne = scenario.notifies == Notifies.MAILBOX || scenario.notifies == Notifies.MAILBOX_WITH_HINTS;
         return hasOne ? Integer.toHexString(machine.name.hashCode()) : "";
@@ -223,6 +236,7 @@ final class Connection implements RecordStore {
         if (row.isEmpty() || scenario.notifies == Notifies.MAILBOX_WITH_HINTS) {
             changes.mayHaveChanged();
         } else {
+            highestVersion = Math.max(highestVersion, row.get().version());
             changes.wrote(() -> new Stored(row.get().record(), row.get().versionWithNote()));
         }
     }

@@ -45,6 +45,9 @@ enum Mutant {
     CRASH_RESTARTS_NO_OBSERVATION("recordstore/Memory.java", "store.life(key).name()", "store.life(key).id()"),
     FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/Call.java", "Math.max(cleanup.generation() + 1,", "Math.max(1,"),
     FIRST_GRANT_COMPARES_NO_CLEANUP("recordstore/Call.java", "guard = cleanup.map(Known::version);", ""),
+    FIRST_GRANT_IGNORES_THE_COUNT_OF_WRITES("recordstore/Call.java", "store.leastFirstGeneration()", "1"),
+    SESSION_ALTHOUGH_REFUSED(
+            "recordstore/RecordStoreProvider.java", "store.allowsSession(", "!String.valueOf(1).equals("),
     SWEEP_RAISES_NO_FLOOR("recordstore/FloorCall.java", "last.generation() <= record.generation()", "true"),
     SWEEP_DELETES_A_TURN("recordstore/ShortLivedKeys.java", "|| LeaseRules.signOfLife(record).isPresent()", ""),
     SWEEP_DELETES_A_RAISED_TERM("recordstore/ShortLivedKeys.java", "freed.term() <= cleanup.term()", "true"),

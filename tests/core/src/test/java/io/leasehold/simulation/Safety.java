@@ -214,7 +214,10 @@ final class Safety {
     }
 
     void deletedByHand(String key) {
-        deletedByHand.add(key);
+        // no resource checks the token of the cleanup, and first grants of such a store do not depend on it
+        if (!world.scenario.numbersWrites || world.hasReleasedClients() || key.equals(LeaseAdmin.CLEANUP)) {
+            deletedByHand.add(key);
+        }
         wentBack(key);
     }
 

@@ -40,6 +40,9 @@ final class Scenario {
     /** Whether the store compares the record of the cleanup together with a first grant. */
     boolean canCreate;
 
+    /** Whether first grants begin at the number of the store's last write, and some keys may have no session. As Kubernetes. */
+    boolean numbersWrites;
+
     double pollInterval = 0.02;
 
     int clients = 2;
@@ -151,7 +154,13 @@ final class Scenario {
     /** Adds guarded first grants and short-lived keys. They draw nothing from the seed's chance, so all else stays as it was chosen. */
     void addNewKeys(long seed) {
         canCreate = seed % 3 != 0;
+        numbersWrites = forgetsKeys && !canCreate && !hasEpochs;
         plainOneIn = seed % 7 < 2 ? Integer.MAX_VALUE : seed % 7 == 2 ? 2 : 1;
+    }
+
+    /** Refuses the contended key, and half of the others. */
+    boolean allowsSession(String key) {
+        return !numbersWrites || (!key.equals(World.KEY) && key.hashCode() % 2 == 0);
     }
 
     /** How long a key stays closed after the last heartbeat. */

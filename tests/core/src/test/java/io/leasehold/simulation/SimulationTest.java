@@ -59,6 +59,7 @@ class SimulationTest {
                         "records of short-lived keys deleted",
                         "first grants refused for an old floor",
                         "restores",
+                        "grants after a deletion by hand",
                         "raised terms forgotten",
                         "writes of sessions",
                         "crashes that keep the epoch",

@@ -4,6 +4,7 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -153,10 +154,29 @@ final class World {
             manyLeases.end();
         }
         checkSessions();
+        if (scenario.numbersWrites && !hasReleasedClients()) {
+            acquireAfterDeletionByHand();
+        }
         time.pass(Duration.ofDays(2).toSeconds());
         operator.exit();
         time.pass(60);
         checkLeftovers();
+    }
+
+    /** Nothing tells of the former tokens any more but the store's count of writes. */
+    private void acquireAfterDeletionByHand() {
+        time.pass(3 * scenario.expiry());
+        deleteByHand(KEY);
+        deleteByHand(LeaseAdmin.CLEANUP);
+        Node late = node("after-the-deletion");
+        late.machine.task(0, () -> {
+            try {
+                late.client.tryAcquire(LeaseSpec.of(KEY)).ifPresent(lease -> count("grants after a deletion by hand"));
+            } catch (InterruptedException e) {
+                progress.failed(late, e);
+            }
+            late.exit();
+        });
     }
 
     /** A store that deletes nothing keeps the sessions of each process. A fault may make a process open another one. */
@@ -243,6 +263,10 @@ final class World {
                     + after.map(record -> record.generation() + " " + new TreeMap<>(record.attributes()))
                             .orElse("deleted"));
         }
+        after.filter(record ->
+                        !record.session().isEmpty() && !scenario.allowsSession(record.key()) && !hasReleasedClients())
+                .ifPresent(
+                        record -> fail(Check.RECORD, "%s names a session, which the store has refused", record.key()));
         safety.written(before, after);
     }
 
