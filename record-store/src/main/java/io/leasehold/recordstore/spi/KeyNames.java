@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasehold.LeaseSpec;
 import java.math.BigInteger;
 import java.net.URLDecoder;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -28,6 +30,7 @@ public final class KeyNames {
     private static final String COMPACT = "__";
 
     private static final int COMPACT_RADIX = 32;
+    private static final int HASH_BYTES = 16;
 
     private KeyNames() {}
 
@@ -49,6 +52,37 @@ public final class KeyNames {
         return name.length() <= MAX_LENGTH
                 ? name.toString()
                 : COMPACT + new BigInteger(1, octets).toString(COMPACT_RADIX);
+    }
+
+    /**
+     * Names the record of a key for a server that takes only short names. The name is the beginning of the key, a hyphen and 32 digits of its SHA-256:
+     * {@code orders/DB-1} becomes {@code orders-db-1-} and the digits. It has only {@code a-z}, {@code 0-9} and {@code -}. It does not tell the key, so store
+     * that beside the record.
+     *
+     * @param maxLength of the name, at least 33
+     */
+    public static String hashed(String key, int maxLength) {
+        int room = maxLength - 2 * HASH_BYTES - 1;
+        if (room < 0) {
+            throw new IllegalArgumentException(
+                    "maxLength is " + maxLength + "; the minimum is " + (2 * HASH_BYTES + 1));
+        }
+        StringBuilder name = new StringBuilder(maxLength);
+        key.codePoints()
+                .limit(room)
+                .map(letter -> letter >= 'A' && letter <= 'Z' ? Character.toLowerCase(letter) : letter)
+                .forEach(letter -> name.appendCodePoint(PLAIN.indexOf(letter) >= 0 ? letter : '-'));
+        return name.append('-')
+                .append(HexFormat.of().formatHex(sha256(key), 0, HASH_BYTES))
+                .toString();
+    }
+
+    private static byte[] sha256(String key) {
+        try {
+            return MessageDigest.getInstance("SHA-256").digest(key.getBytes(UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
     }
 
     /**

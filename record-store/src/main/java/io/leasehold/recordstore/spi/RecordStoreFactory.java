@@ -63,7 +63,9 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
             RecordStoreProvider.Builder builder =
                     RecordStoreProvider.over(store, context).traits(traits);
             configure(builder, traits, store, settings);
-            return builder.build();
+            RecordStoreProvider provider = builder.build();
+            opened(provider, store);
+            return provider;
         } catch (RuntimeException e) {
             store.close();
             throw e;
@@ -82,6 +84,14 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
             ProviderTraits declared,
             RecordStore store,
             ProviderSettings settings) {}
+
+    /**
+     * Is told of the provider before anybody uses it. A store whose rights can change keeps it, to call {@link RecordStoreProvider#withdraw} and
+     * {@link RecordStoreProvider#restore}, now or later. The default does nothing.
+     *
+     * @param store what {@link #connect} has returned
+     */
+    protected void opened(RecordStoreProvider provider, RecordStore store) {}
 
     private RecordStore connected(ProviderSettings settings) {
         try {

@@ -1,6 +1,7 @@
 package io.leasehold.recordstore.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.leasehold.LeaseSpec;
 import java.util.List;
@@ -52,5 +53,17 @@ class KeyNamesTest {
         List<String> names =
                 List.of("a_2fb", "", "Upper", "a%2Fb", "_", "_zz", "_6", "_61", "__", "__zz", "__5", "a.b", "_ff");
         assertThat(KeyNames.keys(names, "")).containsExactly("a/b");
+    }
+
+    @Test
+    void aHashedNameIsShortAndTellsSimilarKeysApart() {
+        assertThat(KeyNames.hashed("orders/DB-1", 63)).isEqualTo("orders-db-1-97afe67d8ae1e27413072d6f8d9311dc");
+        assertThat(KeyNames.hashed("orders/db-1", 63))
+                .startsWith("orders-db-1-")
+                .isNotEqualTo(KeyNames.hashed("orders/DB-1", 63));
+        assertThat(KeyNames.hashed("\ud83d\ude00".repeat(100), 63)).matches("-{31}[0-9a-f]{32}");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> KeyNames.hashed("k", 32))
+                .withMessageContaining("33");
     }
 }
