@@ -65,6 +65,10 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-kubernetes</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-raft</artifactId>
     </dependency>
     <dependency>

@@ -3,6 +3,7 @@
 
 # Debian keeps some servers in /usr/sbin, which only root has on the PATH.
 export PATH=$PATH:/usr/sbin:/sbin:${root:?}/target/conda/bin:$root/target/conda-mysqld/bin:$root/target/conda-valkey-server/bin
+PATH=$PATH:$root/target/conda-kube-apiserver/bin:$root/target/conda-kubectl/bin
 
 # The release that the step "upgrade" starts from. build/baseline writes the file.
 last_release_file=$root/tests/compatibility/src/test/resources/baseline/commit
@@ -26,14 +27,15 @@ programs_of() {
   provider-redis) [ -n "${LEASEHOLD_REDIS_URI:-}" ] || echo redis-server valkey-server gcc kill ;;
   provider-jdbc) echo pg_ctl pgbouncer mariadbd mysqld kill ;;
   provider-s3) echo minio kill ;;
+  provider-kubernetes) echo kube-apiserver kubectl etcd openssl kill ;;
   provider-raft)
     echo prometheus kill gcc
     ! is_root || echo ip iptables
     ;;
   servers | slow | newer-jdk)
-    echo etcd redis-server gcc kill pg_ctl mariadbd minio prometheus busybox chromium chromedriver systemd-analyze openssl
+    echo etcd redis-server gcc kill pg_ctl mariadbd minio kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
-  consumers) echo etcd redis-server minio nats-server ;;
+  consumers) echo etcd redis-server minio nats-server kube-apiserver kubectl openssl ;;
   package) echo help2man mmdebstrap ;;
   documents) programs_of servers && echo ip curl ;;
   release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer valkey-server nats-server help2man mmdebstrap ;;
@@ -58,6 +60,8 @@ package_of() {
 # Fails for a program that comes from Debian.
 conda_package_of() {
   case $1 in
+  kube-apiserver) echo kubernetes-server ;; # it brings kube-scheduler along
+  kubectl) echo kubernetes-client ;;
   minio) echo minio-server ;;
   mysqld) echo mysql-server ;;
   valkey-server) echo valkey-server ;;

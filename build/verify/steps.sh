@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The steps of ./verify. Each builds what it needs, so that it can run alone. pom.xml defines the tiers by JUnit tags.
 
-providers=(local etcd zookeeper dynamodb s3 redis jdbc raft)
+providers=(local etcd zookeeper dynamodb s3 kubernetes redis jdbc raft)
 
 step_build() {
   maven_to_the_end verify

@@ -97,6 +97,11 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-kubernetes</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-redis</artifactId>
       <scope>test</scope>
     </dependency>

@@ -17,6 +17,7 @@
     <module>dynamodb</module>
     <module>etcd</module>
     <module>jdbc</module>
+    <module>kubernetes</module>
     <module>local</module>
     <module>raft</module>
     <module>redis</module>

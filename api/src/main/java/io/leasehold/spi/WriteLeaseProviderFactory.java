@@ -117,7 +117,7 @@ public interface WriteLeaseProviderFactory {
             case "jdbc", "postgres", "postgresql", "mysql", "mariadb" -> "provider-jdbc";
             case "redis", "rediss", "valkey", "valkeys" -> "provider-redis";
             case "zookeeper", "zk" -> "provider-zookeeper";
-            case "etcd", "dynamodb", "s3", "raft" -> "provider-" + scheme;
+            case "etcd", "dynamodb", "s3", "raft", "kubernetes" -> "provider-" + scheme;
             case "raft-member" -> scheme;
             default -> "";
         };

@@ -44,13 +44,15 @@ class ArchitectureTest {
     private static final String REDIS = "io.leasehold.redis";
     private static final String JDBC = "io.leasehold.jdbc";
     private static final String S3 = "io.leasehold.s3";
+    private static final String KUBERNETES = "io.leasehold.kubernetes";
     private static final String RAFT = "io.leasehold.raft";
     private static final String RAFT_PROTOCOL = "io.leasehold.raft.protocol";
     private static final String RAFT_MEMBER = "io.leasehold.raft.member";
     private static final String TCK = "io.leasehold.tck";
     private static final String CLI = "io.leasehold.cli";
 
-    private static final List<String> PROVIDERS = List.of(LOCAL, ETCD, ZOOKEEPER, DYNAMODB, REDIS, JDBC, S3, RAFT);
+    private static final List<String> PROVIDERS =
+            List.of(LOCAL, ETCD, ZOOKEEPER, DYNAMODB, REDIS, JDBC, S3, KUBERNETES, RAFT);
 
     /** What each package may use of ours, besides itself. */
     private static final Map<String, List<String>> ARROWS = new LinkedHashMap<>();
@@ -71,6 +73,7 @@ class ArchitectureTest {
         ARROWS.put(REDIS, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(JDBC, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(S3, List.of(ROOT, SPI, RECORD_STORE));
+        ARROWS.put(KUBERNETES, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(RAFT, List.of(ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
         ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE));
@@ -153,11 +156,16 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyRecordsTheHistoryTheStatusOfMembersTheKitAndTheCommandLineAreJson() {
+    void onlyRecordsTheHistoryTheStatusOfMembersKubernetesTheKitAndTheCommandLineAreJson() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(
-                        andBelow(RECORD_JSON), andBelow(HISTORY), andBelow(RAFT_MEMBER), andBelow(TCK), andBelow(CLI))
+                        andBelow(RECORD_JSON),
+                        andBelow(HISTORY),
+                        andBelow(RAFT_MEMBER),
+                        andBelow(KUBERNETES),
+                        andBelow(TCK),
+                        andBelow(CLI))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("com.fasterxml.jackson.."));

@@ -80,6 +80,15 @@ class ApplicationTest extends LeaseProviderTck {
             case "jdbc" -> {
                 return "jdbc:h2:mem:application;DB_CLOSE_DELAY=-1";
             }
+            case "kubernetes" -> {
+                String script = Path.of("../../../../provider-kubernetes/api-server").toAbsolutePath().toString();
+                List<String> command =
+                        List.of(script, ".", "" + port, "" + ServerProcess.freePort(), "" + ServerProcess.freePort());
+                server = Optional.of(ServerProcess.builder(PROVIDER, directory, command)
+                        .ready(ServerProcess.Readiness.prints("ready: "), Duration.ofMinutes(3))
+                        .start());
+                return "kubernetes://%s?tls-ca=%s/ca.crt&token-file=%2$s/token".formatted(address, directory);
+            }
             case "local" -> {
                 return "file://" + directory;
             }
@@ -134,7 +143,7 @@ class ApplicationTest extends LeaseProviderTck {
 
     /** An application with a {@code module-info.java} takes a lease. docs/guide/8-questions.md says why other providers cannot. */
     @Test
-    @EnabledIfSystemProperty(named = "provider", matches = "jdbc|local|redis")
+    @EnabledIfSystemProperty(named = "provider", matches = "jdbc|kubernetes|local|redis")
     @EnabledIfSystemProperty(named = "class-path", matches = ".*/plain/.*", disabledReason = "without a BOM is enough")
     void onTheModulePath() throws Exception {
         String path = Files.readString(Path.of(System.getProperty("class-path"))).strip();

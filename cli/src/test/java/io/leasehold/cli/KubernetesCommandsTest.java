@@ -1,0 +1,49 @@
+package io.leasehold.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.FencingToken;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcess.Readiness;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands on a real API server of Kubernetes. */
+@Tag("servers")
+@Tag("slow")
+class KubernetesCommandsTest {
+
+    @Test
+    void aJobRunsAndAnOperatorFindsItsKey(@TempDir Path directory) throws Exception {
+        List<String> command = Stream.concat(
+                        Stream.of(Path.of("../provider-kubernetes/api-server").toAbsolutePath(), "."),
+                        Stream.generate(ServerProcess::freePort).limit(3))
+                .map(Object::toString)
+                .toList();
+        try (ServerProcess server = ServerProcess.builder("kubernetes", directory, command)
+                .ready(Readiness.prints("ready: "), Duration.ofMinutes(3))
+                .start()) {
+            String uri = server.logTail().replaceFirst("(?s).*ready: ", "");
+            Path token = directory.resolve("token-of-job");
+            Invocation exec = Invocation.of(
+                    "exec", "--provider", uri, "Reports/nightly", "--", "sh", "-c", "echo $LEASEHOLD_TOKEN >" + token);
+            assertThat(exec.exitCode()).as(exec.err()).isZero();
+            assertThat(Invocation.of("list", "--provider", uri).out())
+                    .contains(
+                            "Reports/nightly",
+                            FencingToken.parse(Files.readString(token).strip()).toString());
+
+            Invocation doctor = Invocation.of("doctor", uri);
+            assertThat(doctor.out())
+                    .as(doctor.err())
+                    .contains("survives-restart", "push-watch", "forgets-keys")
+                    .doesNotContain("Role");
+        }
+    }
+}

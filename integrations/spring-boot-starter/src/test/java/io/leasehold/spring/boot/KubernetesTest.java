@@ -1,0 +1,62 @@
+package io.leasehold.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.spring.Leased;
+import io.leasehold.tck.ServerProcess;
+import io.leasehold.tck.ServerProcess.Readiness;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+/** The starter on a real API server of Kubernetes. */
+@Tag("servers")
+@Tag("slow")
+class KubernetesTest {
+
+    static class Job {
+        @Leased("nightly-report")
+        public boolean run(Callable<Boolean> work) throws Exception {
+            return work.call();
+        }
+    }
+
+    @Test
+    void aMethodRunsUnderALeaseWithTheCertificateOfAnSslBundle(@TempDir Path directory) {
+        List<String> command = Stream.concat(
+                        Stream.of(
+                                Path.of("../../provider-kubernetes/api-server").toAbsolutePath(), "."),
+                        Stream.generate(ServerProcess::freePort).limit(3))
+                .map(Object::toString)
+                .toList();
+        try (ServerProcess unused = ServerProcess.builder("kubernetes", directory, command)
+                .ready(Readiness.prints("ready: "), Duration.ofMinutes(3))
+                .start()) {
+            new ApplicationContextRunner()
+                    .withConfiguration(
+                            AutoConfigurations.of(LeaseholdAutoConfiguration.class, SslAutoConfiguration.class))
+                    .withBean(Job.class)
+                    .withPropertyValues(
+                            "leasehold.uri=kubernetes://127.0.0.1:" + command.get(2),
+                            "leasehold.settings.token-file=" + directory.resolve("token"),
+                            "leasehold.ssl.bundle=cluster",
+                            "spring.ssl.bundle.pem.cluster.truststore.certificate=file:" + directory.resolve("ca.crt"))
+                    .run(context -> {
+                        LeaseClient leases = context.getBean(LeaseClient.class);
+                        leases.acquire("warm-up", Duration.ofMinutes(1)).release();
+                        Callable<Boolean> isHeld = () ->
+                                leases.inspect("nightly-report").orElseThrow().namesLease();
+                        assertThat(context.getBean(Job.class).run(isHeld)).isTrue();
+                    });
+        }
+    }
+}

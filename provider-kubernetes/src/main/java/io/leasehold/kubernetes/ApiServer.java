@@ -1,0 +1,146 @@
+package io.leasehold.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.leasehold.Durations;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.kubernetes.Connections.Exchange;
+import io.leasehold.spi.Deadline;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Sends requests to the API server. It repeats only what the server has throttled, and so not applied. Thread-safe. */
+final class ApiServer implements AutoCloseable {
+
+    /** This part of its timeout is left for the last try of a throttled request. */
+    private static final int LAST_PART = 3;
+
+    private final Cluster cluster;
+    private final Supplier<String> token;
+    private final Connections connections;
+
+    /**
+     * What is sent.
+     *
+     * @param path with its query, encoded
+     */
+    record Request(String method, String path, Optional<JsonNode> body) {
+        static Request get(String path) {
+            return new Request("GET", path, Optional.empty());
+        }
+
+        static Request of(String method, String path, JsonNode body) {
+            return new Request(method, path, Optional.of(body));
+        }
+    }
+
+    /** Reads the events of a watch until it ends. */
+    @FunctionalInterface
+    interface Events {
+        void read(Body lines) throws IOException, InterruptedException;
+    }
+
+    ApiServer(Cluster cluster, Supplier<String> token, Connections connections) {
+        this.cluster = cluster;
+        this.token = token;
+        this.connections = connections;
+    }
+
+    String namespace() {
+        return cluster.namespace();
+    }
+
+    /** The path of the namespace's Leases. */
+    String leases() {
+        return "/apis/coordination.k8s.io/v1/namespaces/" + namespace() + "/leases";
+    }
+
+    /**
+     * Blocks until the answer has arrived. A throttled request waits as long as the server asks, but tries once more before its deadline: a lease may depend on it.
+     *
+     * @throws LeaseUnavailableException if nothing was sent
+     * @throws IOException if the request may have been applied
+     */
+    Answer send(Request request, Deadline deadline) throws IOException, InterruptedException {
+        Duration reserve = deadline.timeout().dividedBy(LAST_PART);
+        while (true) {
+            Answer answer;
+            try (Exchange exchange = connections.begin(false)) {
+                HttpResponse<Body> response = start(exchange, request, deadline);
+                answer = Answer.of(response, response.body().rest(deadline));
+            }
+            Duration pause = Durations.min(answer.retryAfter(), deadline.left().minus(reserve));
+            if (!answer.isThrottled() || pause.isNegative()) {
+                return answer;
+            }
+            TimeUnit.NANOSECONDS.sleep(pause.toNanos() + 1);
+        }
+    }
+
+    /**
+     * Blocks while the events are read.
+     *
+     * @param opening until when the headers must have arrived
+     * @return the answer if the server has refused the watch
+     */
+    Optional<Answer> watch(String path, Deadline opening, Events events) throws IOException, InterruptedException {
+        try (Exchange exchange = connections.begin(true)) {
+            HttpResponse<Body> response = start(exchange, Request.get(path), opening);
+            if (response.statusCode() / 100 != 2) {
+                return Optional.of(Answer.of(response, response.body().rest(opening)));
+            }
+            events.read(response.body());
+            return Optional.empty();
+        }
+    }
+
+    private HttpResponse<Body> start(Exchange exchange, Request request, Deadline deadline)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder http = HttpRequest.newBuilder(cluster.server().resolve(request.path()))
+                .version(HttpClient.Version.HTTP_1_1) // with HTTP/2, one stuck connection holds up all requests
+                .header("Accept", "application/json")
+                .header("User-Agent", "leasehold")
+                .method(
+                        request.method(),
+                        request.body()
+                                .map(json -> BodyPublishers.ofString(json.toString()))
+                                .orElseGet(BodyPublishers::noBody));
+        if (request.body().isPresent()) {
+            http.header(
+                    "Content-Type",
+                    request.method().equals("PATCH") ? "application/merge-patch+json" : "application/json");
+        }
+        String bearer = token.get();
+        if (!bearer.isEmpty()) {
+            http.header("Authorization", "Bearer " + TokenFile.requireToken("the token", bearer));
+        }
+        try {
+            return exchange.send(
+                    http.timeout(deadline.required("a request to " + this)).build());
+        } catch (ConnectException e) {
+            throw new LeaseUnavailableException(this + " cannot be reached: " + rootOf(e), e);
+        }
+    }
+
+    private static Throwable rootOf(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return cause == null || failure.getMessage() != null ? failure : rootOf(cause);
+    }
+
+    @Override
+    public String toString() {
+        return "the API server " + cluster.server();
+    }
+
+    @Override
+    public void close() {
+        connections.close();
+    }
+}

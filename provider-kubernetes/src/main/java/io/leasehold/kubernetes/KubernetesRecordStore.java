@@ -1,0 +1,241 @@
+package io.leasehold.kubernetes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.Watch;
+import io.leasehold.kubernetes.ApiServer.Request;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.spi.Pages;
+import io.leasehold.recordstore.spi.ParallelRequests;
+import io.leasehold.recordstore.spi.Retries;
+import io.leasehold.spi.Deadline;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+
+/** Keeps each record in a Lease. The version is the {@code resourceVersion}. Thread-safe. */
+final class KubernetesRecordStore implements RecordStore {
+
+    private static final int PAGE = 500;
+
+    /** Few, because the API server has other clients. */
+    private static final int PARALLEL_READS = 4;
+
+    private final ApiServer server;
+    private final Rights rights;
+    private final LeaseWatch watch;
+    private final ParallelRequests reads =
+            new ParallelRequests(PARALLEL_READS, "leasehold-kubernetes-read", LeaseClock.system());
+    private final AtomicLong highestRevision = new AtomicLong(1);
+
+    KubernetesRecordStore(ApiServer server) {
+        this.server = server;
+        this.rights = new Rights(server);
+        this.watch = new LeaseWatch(server, rights::doubt, this::noted);
+    }
+
+    /** Waits for a server that is away or busy, and fails at once for one that refuses this client. */
+    void open(Deadline deadline) throws InterruptedException {
+        Answer answer =
+                Retries.within(deadline.left(), failure -> !(failure.getCause() instanceof SSLException), left -> {
+                    try {
+                        Answer first = server.send(Request.get(pathOf(LeaseAdmin.CLEANUP)), within(left));
+                        if (first.mayPass()) {
+                            JsonNode unused = first.require("read a Lease");
+                        }
+                        return first;
+                    } catch (IOException e) {
+                        throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
+                    }
+                });
+        try {
+            Optional<LeaseObject> unused = leaseOf(answer, "get", LeaseAdmin.CLEANUP);
+        } catch (IOException e) {
+            throw new LeaseUnavailableException(server + " cannot be used: " + e.getMessage(), e);
+        }
+        rights.check(deadline);
+    }
+
+    Rights rights() {
+        return rights;
+    }
+
+    /** A read that names no version comes from a quorum of the cluster's etcd. */
+    @Override
+    public Optional<Stored> read(String key, Duration timeout) throws IOException, InterruptedException {
+        Deadline deadline = within(timeout);
+        Optional<LeaseObject> lease = leaseOf(server.send(Request.get(pathOf(key)), deadline), "get", key);
+        if (lease.isEmpty()) {
+            return Optional.empty();
+        }
+        long lowestTerm = lease.get().lacksGrant(key) && !key.equals(LeaseAdmin.CLEANUP)
+                ? read(LeaseAdmin.CLEANUP, deadline.left())
+                        .map(cleanup -> cleanup.record().term())
+                        .orElse(1L)
+                : 1;
+        return Optional.of(lease.get().stored(key, lowestTerm));
+    }
+
+    @Override
+    public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers) {
+        keys.forEach(key -> reads.send(key, timeout, answers, left -> read(key, left)));
+    }
+
+    /** Changes with PATCH, because a PUT would create a deleted Lease again, whatever its version. */
+    @Override
+    public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
+            throws IOException, InterruptedException {
+        if (ElectorSpec.namesOtherElector(record) && record.revoked().isPresent()) {
+            throw new LeaseUnavailableException(
+                    "'" + key + "' is held by " + record.holder().orElseThrow()
+                            + ", an elector that would not notice a revocation; stop that process instead");
+        }
+        boolean isNew = expected.equals(Version.ABSENT);
+        JsonNode lease = LeaseObject.of(key, expected, record).json();
+        Request request = isNew ? Request.of("POST", server.leases(), lease) : Request.of("PATCH", pathOf(key), lease);
+        return leaseOf(server.send(request, within(timeout)), isNew ? "create" : "patch", key)
+                .map(written -> Written.as(written.version()))
+                .orElse(Written.REFUSED);
+    }
+
+    @Override
+    public boolean delete(String key, Version expected, Duration timeout) throws IOException, InterruptedException {
+        if (expected.equals(Version.ABSENT)) {
+            return false;
+        }
+        ObjectNode options = Answer.JSON.createObjectNode();
+        options.putObject("preconditions").put("resourceVersion", expected.text());
+        Answer answer = server.send(Request.of("DELETE", pathOf(key), options), within(timeout));
+        if (answer.isForbidden()) {
+            rights.doubt();
+        }
+        return leaseOf(answer, "delete", key).isPresent();
+    }
+
+    /** Empty if the Lease is missing, exists already or has another version. */
+    private Optional<LeaseObject> leaseOf(Answer answer, String verb, String key) throws IOException {
+        return answer.isRefusalOfLease()
+                ? Optional.empty()
+                : Optional.of(noted(answer.require(verb + " the Lease of '" + key + "'")));
+    }
+
+    private LeaseObject noted(JsonNode json) {
+        LeaseObject lease = new LeaseObject(json);
+        highestRevision.accumulateAndGet(lease.revision(), Math::max);
+        return lease;
+    }
+
+    private String pathOf(String key) {
+        return server.leases() + "/" + LeaseObject.nameOf(key);
+    }
+
+    private static Deadline within(Duration timeout) {
+        return new Deadline(timeout, LeaseClock.system());
+    }
+
+    @Override
+    public long leastFirstGeneration() {
+        return highestRevision.get();
+    }
+
+    /** Other electors would take a Lease whose {@code renewTime} stands still. */
+    @Override
+    public boolean allowsSession(String key) {
+        return !LeaseObject.isOwnName(key);
+    }
+
+    @Override
+    public Iterable<String> keys(String prefix, Duration timeout) {
+        Deadline deadline = within(timeout);
+        return () -> new Pages<>(new KeyPages(prefix, () -> deadline.required("listing the Leases"), nameless -> {}));
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        return new Pages<>(new KeyPages(prefix, timeouts, nameless)).stream();
+    }
+
+    @Override
+    public Watch watch(String key, Changes changes) {
+        return watch.add(key, changes);
+    }
+
+    @Override
+    public List<String> advice(Duration timeout) throws InterruptedException {
+        return rights.advice(within(timeout));
+    }
+
+    @Override
+    public void close() {
+        watch.close();
+        rights.close();
+        reads.close();
+        server.close();
+    }
+
+    /** Lists the Leases that have a record. The server knows no prefixes. */
+    private final class KeyPages implements Pages.Source<String> {
+
+        private final String prefix;
+        private final Supplier<Duration> timeouts;
+        private final Consumer<InvalidLeaseRecordException> nameless;
+        private Optional<String> next = Optional.of("");
+
+        KeyPages(String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+            this.prefix = prefix;
+            this.timeouts = timeouts;
+            this.nameless = nameless;
+        }
+
+        @Override
+        public Optional<List<String>> next() throws IOException, InterruptedException {
+            if (next.isEmpty()) {
+                return Optional.empty();
+            }
+            String query = "?limit=" + PAGE + "&labelSelector=" + URLEncoder.encode(LeaseObject.RECORD, UTF_8)
+                    + "&continue=" + URLEncoder.encode(next.get(), UTF_8);
+            Answer answer = server.send(Request.get(server.leases() + query), within(timeouts.get()));
+            if (answer.isForbidden()) {
+                rights.doubt();
+            }
+            Optional<String> following =
+                    Optional.of(answer.json().at("/metadata/continue").asText()).filter(token -> !token.isEmpty());
+            // etcd has compacted the state of the first page; the server offers to go on in the present one
+            boolean isExpired = answer.status() == HttpURLConnection.HTTP_GONE && following.isPresent();
+            List<String> keys = isExpired ? List.of() : keysOf(answer.require("list the Leases"));
+            next = following;
+            return Optional.of(keys);
+        }
+
+        private List<String> keysOf(JsonNode page) {
+            List<String> keys = new ArrayList<>();
+            for (JsonNode lease : page.path("items")) {
+                try {
+                    Optional.of(new LeaseObject(lease).key())
+                            .filter(key -> key.startsWith(prefix))
+                            .ifPresent(keys::add);
+                } catch (InvalidLeaseRecordException e) {
+                    nameless.accept(e);
+                }
+            }
+            return keys;
+        }
+    }
+}

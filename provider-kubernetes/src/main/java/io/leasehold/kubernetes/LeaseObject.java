@@ -1,0 +1,144 @@
+package io.leasehold.kubernetes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.KeyNames;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** A Lease of Kubernetes, as the envelope of a record. {@code docs/RECORD.md} defines the form. */
+record LeaseObject(JsonNode json) {
+
+    /** The annotation with the record, and the label of all Leases that have one. */
+    static final String RECORD = "leasehold.io/record";
+
+    static final String KEY = "leasehold.io/key";
+
+    /** Differs in each write. The server gives a write that changes nothing no new version. */
+    private static final String REPLACES = "leasehold.io/replaces";
+
+    private static final String HASHED = "lh--";
+    private static final int LONGEST_NAME = 253;
+    private static final int LONGEST_HASHED_NAME = 80;
+    private static final Pattern PART_OF_NAME = Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?");
+
+    static String nameOf(String key) {
+        return isOwnName(key) ? key : HASHED + KeyNames.hashed(key, LONGEST_HASHED_NAME - HASHED.length());
+    }
+
+    /** Whether the key names its Lease as it is. Only then can other electors use the same Lease. */
+    static boolean isOwnName(String key) {
+        return key.length() <= LONGEST_NAME
+                && !key.startsWith(HASHED)
+                && Arrays.stream(key.split("\\.", -1)).allMatch(PART_OF_NAME.asMatchPredicate());
+    }
+
+    /** Serves as a new object, and as a merge patch that keeps the labels and annotations of others. */
+    static LeaseObject of(String key, Version expected, LeaseRecord record) {
+        boolean isNew = expected.equals(Version.ABSENT);
+        ObjectNode lease = Answer.JSON
+                .createObjectNode()
+                .put("apiVersion", "coordination.k8s.io/v1")
+                .put("kind", "Lease");
+        ObjectNode metadata = lease.putObject("metadata").put("name", nameOf(key));
+        if (!isNew) {
+            metadata.put("resourceVersion", expected.text());
+        }
+        metadata.putObject("labels").put(RECORD, "1");
+        metadata.putObject("annotations")
+                .put(KEY, key)
+                .put(RECORD, new String(RecordCodec.encode(record), UTF_8))
+                .put(REPLACES, expected.text());
+        if (!ElectorSpec.namesOtherElector(record)) {
+            ObjectNode spec = ElectorSpec.write(record, lease.putObject("spec"));
+            if (isNew) {
+                spec.put("leaseTransitions", 0); // other electors count on from here
+            }
+        }
+        return new LeaseObject(lease);
+    }
+
+    String name() {
+        return json.at("/metadata/name").asText();
+    }
+
+    Version version() {
+        return new Version(json.at("/metadata/resourceVersion").asText());
+    }
+
+    /** The version as the number of the write among all writes of Leases; 0 if the server does not use numbers. */
+    long revision() {
+        String text = version().text();
+        return !text.isEmpty() && text.length() <= 18 && text.chars().allMatch(digit -> digit >= '0' && digit <= '9')
+                ? Long.parseLong(text)
+                : 0;
+    }
+
+    String key() {
+        String key = annotation(KEY).orElse(name());
+        if (!nameOf(key).equals(name())) {
+            throw new InvalidLeaseRecordException(
+                    "Lease " + name(), KEY, annotation(KEY).orElse("nothing"), "the key that has this name");
+        }
+        return key;
+    }
+
+    private Optional<String> annotation(String name) {
+        return Optional.ofNullable(json.at("/metadata/annotations").get(name)).map(JsonNode::asText);
+    }
+
+    /** Whether another elector holds the Lease, and no record tells of a grant. */
+    boolean lacksGrant(String key) {
+        return spec().isHeld() && record(key).generation() == 0;
+    }
+
+    /**
+     * The record, with what other electors have done since it was written.
+     *
+     * @param lowestTerm of the store; only counts if the Lease {@link #lacksGrant}
+     */
+    Stored stored(String key, long lowestTerm) {
+        LeaseRecord record = record(key);
+        ElectorSpec spec = spec();
+        if (annotation(RECORD).isPresent() && spec.repeats(record)) {
+            return new Stored(record, version());
+        }
+        if (!spec.isHeld()) {
+            return new Stored(ElectorSpec.released(record), version());
+        }
+        // the other elector has made the first grant, so it has to be above those of a deleted Lease
+        LeaseRecord before = record.generation() > 0
+                ? record
+                : record.toBuilder()
+                        .term(Math.max(record.term(), lowestTerm))
+                        .generation(Math.max(0, revision() - 1))
+                        .build();
+        return new Stored(spec.held(before), version());
+    }
+
+    /** The same for a caller that cannot read the lowest term. It throws if that counts. */
+    Stored storedAlone(String key) {
+        if (lacksGrant(key)) {
+            throw new IllegalStateException("another elector has made the first grant of '" + key + "'");
+        }
+        return stored(key, 1);
+    }
+
+    private LeaseRecord record(String key) {
+        return annotation(RECORD)
+                .map(text -> RecordCodec.decode(key, text.getBytes(UTF_8)))
+                .orElseGet(() -> LeaseRecord.neverUsed(key));
+    }
+
+    private ElectorSpec spec() {
+        return ElectorSpec.read(json.path("spec"));
+    }
+}
