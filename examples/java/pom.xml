@@ -55,6 +55,11 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-kubernetes</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-raft</artifactId>
       <scope>runtime</scope>
     </dependency>
@@ -78,6 +83,11 @@
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tck</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
