@@ -55,6 +55,11 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-kubernetes</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-redis</artifactId>
       <scope>runtime</scope>
     </dependency>
@@ -111,6 +116,15 @@
     <dependency>
       <groupId>com.amazonaws</groupId>
       <artifactId>dynamodb-lock-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-httpclient-jdk</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>

@@ -91,7 +91,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
     }
 
     /** Reads the version from the name of a class's jar, such as {@code 3.52.0}. */
-    private static String versionOf(Class<?> type) {
+    static String versionOf(Class<?> type) {
         String jar = type.getProtectionDomain().getCodeSource().getLocation().getPath();
         return jar.replaceFirst(".*-(\\d[^/]*?)(\\.RELEASE)?\\.jar", "$1");
     }

@@ -182,6 +182,32 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
                 directory);
     }
 
+    /** Starts an API server by the script that the tests of the provider use. */
+    static Server kubernetes() throws IOException {
+        Path directory = newDirectory();
+        int port = ServerProcess.freePort();
+        List<String> command = Stream.of(
+                        Path.of("provider-kubernetes", "api-server").toAbsolutePath(),
+                        directory,
+                        port,
+                        ServerProcess.freePort(),
+                        ServerProcess.freePort())
+                .map(Object::toString)
+                .toList();
+        ServerProcess server = start("kubernetes", directory, Readiness.prints("ready: "), command);
+        return started(
+                kubernetesUri(port, directory),
+                "API server of " + firstLineOf("kube-apiserver", "--version"),
+                "its etcd forces its log",
+                List.of(server),
+                directory);
+    }
+
+    static String kubernetesUri(int port, Path directory) {
+        return "kubernetes://127.0.0.1:%d?tls-ca=%s&token-file=%s"
+                .formatted(port, directory.resolve("ca.crt"), directory.resolve("token"));
+    }
+
     /** A directory for {@code file:}. It needs no process. */
     static Server files() throws IOException {
         Path directory = newDirectory();

@@ -26,6 +26,7 @@ final class Suites {
             entry("zookeeper", () -> Server.given("LEASEHOLD_ZOOKEEPER_URI", Server::zooKeeper)),
             entry("dynamodb", () -> Server.given("LEASEHOLD_DYNAMODB_URI", Server::dynamoDb)),
             entry("s3", Server::s3),
+            entry("kubernetes", Server::kubernetes),
             entry("file", Server::files),
             entry("local", Server::local));
 
@@ -39,6 +40,7 @@ final class Suites {
             server("dynamodb", 110, FEWER_KEYS),
             new Suite("raft-etcd", 220, Suites::raftBesideEtcd),
             new Suite("s3", 50, run -> locks(run, "s3")),
+            new Suite("kubernetes", 65, Suites::electors),
             withoutServer("file", 40, JvmBenchmarks::file),
             withoutServer("local", 35, JvmBenchmarks::local));
 
@@ -99,6 +101,14 @@ final class Suites {
     private static void locks(SuiteRun run, String name) throws Exception {
         try (Server server = start(run, name)) {
             run.measureLocksInChildJvm(server.uri());
+        }
+    }
+
+    private static void electors(SuiteRun run) throws Exception {
+        try (Server server = start(run, "kubernetes")) {
+            ElectorBenchmarks elections = new ElectorBenchmarks(run.sampler(), server);
+            run.measure("requests at rest", elections::atRest);
+            run.measure("changes of the leader", elections::changesOfLeader);
         }
     }
 
