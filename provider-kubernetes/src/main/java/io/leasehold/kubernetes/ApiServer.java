@@ -13,6 +13,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -22,6 +23,11 @@ final class ApiServer implements AutoCloseable {
     /** This part of its timeout is left for the last try of a throttled request. */
     private static final int LAST_PART = 3;
 
+    /** An API server takes 100 requests at a time on one connection, and the JDK's client fails those beyond. */
+    private static final int MOST_UNDER_WAY = 64;
+
+    private final Semaphore places = new Semaphore(MOST_UNDER_WAY, true);
+    private final HttpClient.Version version;
     private final Cluster cluster;
     private final Supplier<String> token;
     private final Connections connections;
@@ -51,6 +57,10 @@ final class ApiServer implements AutoCloseable {
         this.cluster = cluster;
         this.token = token;
         this.connections = connections;
+        // With HTTP/2, parallel heartbeats need no handshakes of their own. But no timeout closes its connection.
+        this.version = cluster.hasTls() && connections.canReconnect()
+                ? HttpClient.Version.HTTP_2
+                : HttpClient.Version.HTTP_1_1;
     }
 
     String namespace() {
@@ -71,16 +81,24 @@ final class ApiServer implements AutoCloseable {
     Answer send(Request request, Deadline deadline) throws IOException, InterruptedException {
         Duration reserve = deadline.timeout().dividedBy(LAST_PART);
         while (true) {
-            Answer answer;
-            try (Exchange exchange = connections.begin(false)) {
-                HttpResponse<Body> response = start(exchange, request, deadline);
-                answer = Answer.of(response, response.body().rest(deadline));
-            }
+            Answer answer = sendOnce(request, deadline);
             Duration pause = Durations.min(answer.retryAfter(), deadline.left().minus(reserve));
             if (!answer.isThrottled() || pause.isNegative()) {
                 return answer;
             }
             TimeUnit.NANOSECONDS.sleep(pause.toNanos() + 1);
+        }
+    }
+
+    private Answer sendOnce(Request request, Deadline deadline) throws IOException, InterruptedException {
+        if (!places.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
+            throw deadline.timedOut("the wait behind " + MOST_UNDER_WAY + " requests to " + this);
+        }
+        try (Exchange exchange = connections.begin(false)) {
+            HttpResponse<Body> response = start(exchange, request, deadline);
+            return Answer.of(response, response.body().rest(deadline));
+        } finally {
+            places.release();
         }
     }
 
@@ -104,7 +122,7 @@ final class ApiServer implements AutoCloseable {
     private HttpResponse<Body> start(Exchange exchange, Request request, Deadline deadline)
             throws IOException, InterruptedException {
         HttpRequest.Builder http = HttpRequest.newBuilder(cluster.server().resolve(request.path()))
-                .version(HttpClient.Version.HTTP_1_1) // with HTTP/2, one stuck connection holds up all requests
+                .version(version)
                 .header("Accept", "application/json")
                 .header("User-Agent", "leasehold")
                 .method(

@@ -59,7 +59,7 @@ final class Body implements HttpResponse.BodySubscriber<Body> {
         return text.toString();
     }
 
-    /** Closes the connection, unless the whole body has arrived. Any thread may call this. */
+    /** Ends the request, unless the whole body has arrived. Any thread may call this. */
     void abort() {
         if (!isComplete) {
             CompletableFuture<Void> unused = subscription.thenAccept(Flow.Subscription::cancel);

@@ -46,7 +46,7 @@ record ClosableClient(HttpClient http, Runnable closer) {
     private static List<Thread> selectorsOf(ThreadGroup group) {
         Thread[] threads = new Thread[2 * group.activeCount() + 64]; // the pools may grow meanwhile
         return Arrays.stream(threads, 0, group.enumerate(threads))
-                .filter(thread -> !thread.getName().equals(THREAD))
+                .filter(thread -> thread.getName().endsWith("SelectorManager"))
                 .toList();
     }
 

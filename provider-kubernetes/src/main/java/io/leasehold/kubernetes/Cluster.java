@@ -65,7 +65,7 @@ final class Cluster {
         return name;
     }
 
-    private boolean hasTls() {
+    boolean hasTls() {
         return settings.get(TLS) == Tls.Mode.ON;
     }
 

@@ -13,29 +13,36 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the connections to the API server. After a timeout, all further requests get new ones: if a server has vanished behind its load balancer, each old
- * connection would cost one more timeout, and the third one a lease. Thread-safe.
+ * Keeps the connections to the API server. After a timeout, all further requests get new ones: if a server has vanished behind its load balancer, the old
+ * ones would cost more timeouts, and the third one a lease. Thread-safe.
  */
 final class Connections implements AutoCloseable {
 
     private final Supplier<ClosableClient> clients;
+    private final boolean canReconnect;
     private @Nullable Pool current;
     private boolean isClosed;
 
     private record Pool(ClosableClient client, Set<Exchange> exchanges) {}
 
-    private Connections(Supplier<ClosableClient> clients) {
+    private Connections(Supplier<ClosableClient> clients, boolean canReconnect) {
         this.clients = clients;
+        this.canReconnect = canReconnect;
     }
 
     static Connections own(HttpClient.Builder builder) {
         ThreadGroup group = new ThreadGroup("leasehold-kubernetes");
-        return new Connections(() -> ClosableClient.build(builder, group));
+        return new Connections(() -> ClosableClient.build(builder, group), true);
     }
 
     /** The connections of the application's client stay as they are. */
     static Connections shared(HttpClient client) {
-        return new Connections(() -> new ClosableClient(client, () -> {}));
+        return new Connections(() -> new ClosableClient(client, () -> {}), false);
+    }
+
+    /** Whether connections are given up after a timeout. */
+    boolean canReconnect() {
+        return canReconnect;
     }
 
     /**

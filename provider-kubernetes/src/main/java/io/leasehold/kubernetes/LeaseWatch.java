@@ -113,6 +113,7 @@ final class LeaseWatch implements AutoCloseable {
         private final Thread thread = DaemonThreads.of("leasehold-kubernetes-watch", this::run);
         private volatile boolean isConnected;
         private volatile boolean isStopped;
+        private Duration whileForbidden = Duration.ZERO;
 
         Reader(Optional<String> only) {
             this.only = only;
@@ -142,7 +143,7 @@ final class LeaseWatch implements AutoCloseable {
             }
         }
 
-        /** Returns how long the server asks to wait before the next watch. */
+        /** Returns how much longer to wait before the next watch, because the server has refused this one. */
         private Duration watchOnce() throws InterruptedException {
             // version 0 lets the server begin from its cache
             String query = "?watch=true&resourceVersion=0&timeoutSeconds=" + LONGEST_WATCH.toSeconds()
@@ -152,7 +153,12 @@ final class LeaseWatch implements AutoCloseable {
                 refusal.ifPresent(answer -> LOG.debug("{} has refused a watch: {}", server, answer));
                 if (refusal.filter(Answer::isForbidden).isPresent()) {
                     whenForbidden.run();
+                    // a server that starts forbids everything for a moment, and a Role may never change
+                    whileForbidden =
+                            Durations.min(whileForbidden.multipliedBy(2).plus(FIRST_PAUSE), LONGEST_WATCH);
+                    return whileForbidden;
                 }
+                whileForbidden = Duration.ZERO;
                 return refusal.map(Answer::retryAfter).orElse(Duration.ZERO);
             } catch (IOException | RuntimeException e) {
                 LOG.debug("the watch of {} is broken", server, e);

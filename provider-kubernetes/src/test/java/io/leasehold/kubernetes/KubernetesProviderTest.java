@@ -21,6 +21,7 @@ import io.leasehold.ProviderSettings;
 import io.leasehold.Tls;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.kubernetes.TestCluster.Namespace;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.tck.FaultProxy;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -33,10 +34,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -210,6 +215,22 @@ class KubernetesProviderTest {
                 lease.release();
             }
             assertThat(waits).allSatisfy(wait -> assertThat(wait).succeedsWithin(LONG));
+        }
+    }
+
+    @Test
+    void moreCallersThanAConnectionHasStreamsAllGetAnAnswer() throws Exception {
+        ExecutorService callers = Executors.newCachedThreadPool();
+        try (FaultProxy proxy = FaultProxy.to(cluster.address());
+                RecordStore store = new KubernetesProviderFactory(TestCluster.NO_POD)
+                        .connect(ProviderSettings.parse(namespace.uriThrough(proxy.address())))) {
+            proxy.delay(FaultProxy.Direction.TO_CLIENT, Duration.ofMillis(300), Duration.ofMillis(300));
+            Callable<Boolean> read = () -> store.read("job", LONG).isEmpty();
+            assertThat(callers.invokeAll(Collections.nCopies(300, read)))
+                    .allSatisfy(answer -> assertThat(answer.get()).isTrue());
+            assertThat(proxy.connections()).isEqualTo(1);
+        } finally {
+            callers.shutdownNow();
         }
     }
 
