@@ -19,6 +19,7 @@ import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
 
 /** Keeps each record in a Lease. The version is the {@code resourceVersion}. Thread-safe. */
 final class KubernetesRecordStore implements RecordStore {
@@ -52,24 +52,28 @@ final class KubernetesRecordStore implements RecordStore {
 
     /** Waits for a server that is away or busy, and fails at once for one that refuses this client. */
     void open(Deadline deadline) throws InterruptedException {
-        Answer answer =
-                Retries.within(deadline.left(), failure -> !(failure.getCause() instanceof SSLException), left -> {
-                    try {
-                        Answer first = server.send(Request.get(pathOf(LeaseAdmin.CLEANUP)), within(left));
-                        if (first.mayPass()) {
-                            JsonNode unused = first.require("read a Lease");
-                        }
-                        return first;
-                    } catch (IOException e) {
-                        throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
-                    }
-                });
+        Answer answer = Retries.within(deadline.left(), failure -> !isUntrusted(failure), left -> {
+            try {
+                Answer first = server.send(Request.get(pathOf(LeaseAdmin.CLEANUP)), within(left));
+                if (first.mayPass()) {
+                    JsonNode unused = first.require("read a Lease");
+                }
+                return first;
+            } catch (IOException e) {
+                throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
+            }
+        });
         try {
             Optional<LeaseObject> unused = leaseOf(answer, "get", LeaseAdmin.CLEANUP);
         } catch (IOException e) {
             throw new LeaseUnavailableException(server + " cannot be used: " + e.getMessage(), e);
         }
         rights.check(deadline);
+    }
+
+    private static boolean isUntrusted(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CertificateException || (cause != null && isUntrusted(cause));
     }
 
     Rights rights() {

@@ -13,6 +13,7 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
@@ -22,6 +23,7 @@ import io.leasehold.Tls;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.kubernetes.TestCluster.Namespace;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.spi.Deadline;
 import io.leasehold.tck.FaultProxy;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -285,7 +287,8 @@ class KubernetesProviderTest {
 
     @Test
     void aClientThatTheServerRefusesDoesNotOpen() {
-        String patient = "&connect-timeout=1h";
+        Deadline patience = new Deadline(Duration.ofSeconds(100), LeaseClock.system());
+        String patient = "&connect-timeout=2m";
         assertThatThrownBy(() ->
                         LeaseClient.open(namespace.uri().replace("/" + namespace.name + "?", "/default?") + patient))
                 .hasMessageContainingAll("cannot get resource \"leases\"", "in the namespace \"default\"");
@@ -294,6 +297,9 @@ class KubernetesProviderTest {
                 .hasMessageContaining("HTTP 401");
         assertThatThrownBy(() -> LeaseClient.open(namespace.uri().replaceAll("tls-ca=[^&]*&", "") + patient))
                 .hasMessageContaining("certification path");
+        assertThat(patience.isOver())
+                .as("whether a client has waited for its timeout")
+                .isFalse();
     }
 
     @Test
