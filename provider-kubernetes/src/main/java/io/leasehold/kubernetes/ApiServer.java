@@ -11,13 +11,14 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Sends requests to the API server. It repeats only what the server has throttled, and so not applied. Thread-safe. */
+/** Sends requests to the API server. It repeats a write only if the server has throttled it, and so not applied it. Thread-safe. */
 final class ApiServer implements AutoCloseable {
 
     /** This part of its timeout is left for the last try of a throttled request. */
@@ -94,11 +95,26 @@ final class ApiServer implements AutoCloseable {
         if (!places.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
             throw deadline.timedOut("the wait behind " + MOST_UNDER_WAY + " requests to " + this);
         }
-        try (Exchange exchange = connections.begin(false)) {
-            HttpResponse<Body> response = start(exchange, request, deadline);
-            return Answer.of(response, response.body().rest(deadline));
+        try {
+            return exchange(request, version, deadline);
+        } catch (IOException e) {
+            if (version == HttpClient.Version.HTTP_1_1
+                    || !request.method().equals("GET")
+                    || e instanceof HttpTimeoutException) {
+                throw e;
+            }
+            // The server ends connections to spread its load, and with each 401. Then Java 17 drops the answer, too.
+            return exchange(request, HttpClient.Version.HTTP_1_1, deadline);
         } finally {
             places.release();
+        }
+    }
+
+    private Answer exchange(Request request, HttpClient.Version protocol, Deadline deadline)
+            throws IOException, InterruptedException {
+        try (Exchange exchange = connections.begin(false)) {
+            HttpResponse<Body> response = start(exchange, request, protocol, deadline);
+            return Answer.of(response, response.body().rest(deadline));
         }
     }
 
@@ -110,7 +126,7 @@ final class ApiServer implements AutoCloseable {
      */
     Optional<Answer> watch(String path, Deadline opening, Events events) throws IOException, InterruptedException {
         try (Exchange exchange = connections.begin(true)) {
-            HttpResponse<Body> response = start(exchange, Request.get(path), opening);
+            HttpResponse<Body> response = start(exchange, Request.get(path), version, opening);
             if (response.statusCode() / 100 != 2) {
                 return Optional.of(Answer.of(response, response.body().rest(opening)));
             }
@@ -119,10 +135,10 @@ final class ApiServer implements AutoCloseable {
         }
     }
 
-    private HttpResponse<Body> start(Exchange exchange, Request request, Deadline deadline)
+    private HttpResponse<Body> start(Exchange exchange, Request request, HttpClient.Version protocol, Deadline deadline)
             throws IOException, InterruptedException {
         HttpRequest.Builder http = HttpRequest.newBuilder(cluster.server().resolve(request.path()))
-                .version(version)
+                .version(protocol)
                 .header("Accept", "application/json")
                 .header("User-Agent", "leasehold")
                 .method(

@@ -287,8 +287,8 @@ class KubernetesProviderTest {
 
     @Test
     void aClientThatTheServerRefusesDoesNotOpen() {
-        Deadline patience = new Deadline(Duration.ofSeconds(100), LeaseClock.system());
-        String patient = "&connect-timeout=2m";
+        Deadline patience = new Deadline(Duration.ofSeconds(50), LeaseClock.system());
+        String patient = "&connect-timeout=1m";
         assertThatThrownBy(() ->
                         LeaseClient.open(namespace.uri().replace("/" + namespace.name + "?", "/default?") + patient))
                 .hasMessageContainingAll("cannot get resource \"leases\"", "in the namespace \"default\"");
