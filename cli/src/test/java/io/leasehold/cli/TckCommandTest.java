@@ -30,7 +30,7 @@ class TckCommandTest {
     void anUnknownSchemeIsRefusedBeforeAnyTest() {
         Invocation unknown = Invocation.of("tck", "nosuch:");
         assertThat(unknown.exitCode()).isEqualTo(64);
-        assertThat(unknown.err()).contains("'nosuch:'", "file, jdbc, local");
+        assertThat(unknown.err()).contains("'nosuch:'", "file, jdbc, kubernetes, local");
     }
 
     @Test
