@@ -94,6 +94,8 @@ class PostgresTest {
                         .contains("\"leaseId\"");
             }
         }
+        // a notification or a probe that was under way at the close gives its connection back on its own thread
+        await("each connection is back").until(() -> pool.returned.size() == pool.given.get());
         assertThat(pool.returned)
                 .as("whether a connection of the pool commits by itself when it comes back")
                 .hasSize(pool.given.get())
