@@ -49,7 +49,7 @@ public final class ZooKeeperLeases implements ProviderBuilder {
     private final Connection connection;
     private final String base;
     private String namespace = ZooKeeperProviderFactory.DEFAULT_NAMESPACE;
-    private List<ACL> acl = Ids.OPEN_ACL_UNSAFE;
+    private NewZnodes newZnodes = new NewZnodes(Ids.OPEN_ACL_UNSAFE, true);
     private Duration connectTimeout = ZooKeeperProviderFactory.DEFAULT_CONNECT_TIMEOUT;
     private boolean startsForgetting;
 
@@ -92,9 +92,9 @@ public final class ZooKeeperLeases implements ProviderBuilder {
         return this;
     }
 
-    /** Sets who may use the znodes that are created; anybody if not set. */
+    /** Sets who may use the znodes that are created. If not set, they get the ACL of a protected namespace, and are otherwise open to anybody. */
     public ZooKeeperLeases acl(List<ACL> acl) {
-        this.acl = List.copyOf(acl);
+        this.newZnodes = NewZnodes.with(List.copyOf(acl));
         return this;
     }
 
@@ -125,12 +125,7 @@ public final class ZooKeeperLeases implements ProviderBuilder {
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
         return open(
-                connection,
-                new Layout(base + "/" + namespace),
-                NewZnodes.with(acl),
-                startsForgetting,
-                connectTimeout,
-                context);
+                connection, new Layout(base + "/" + namespace), newZnodes, startsForgetting, connectTimeout, context);
     }
 
     /** Closes the connection if it throws (rule 12.3). */

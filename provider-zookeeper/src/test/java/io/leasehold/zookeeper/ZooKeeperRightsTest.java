@@ -197,6 +197,20 @@ class ZooKeeperRightsTest {
     }
 
     @Test
+    void aPassedClientKeepsTheProtectionOfItsNamespace() throws Exception {
+        grant(path, Perms.ALL, "operator", "app");
+        try (ZooKeeper zk = Opened.admin(SERVER)) {
+            zk.addAuthInfo("digest", "app:secret".getBytes(StandardCharsets.UTF_8));
+            try (LeaseClient leases = LeaseClient.builder()
+                    .provider(ZooKeeperLeases.using(zk).namespace(path.substring(1)))
+                    .open()) {
+                assertThat(leases.tryAcquire("job")).isPresent();
+            }
+        }
+        assertThat(operator.getACL(new Layout(path).pathOf("job"), null)).isEqualTo(operator.getACL(path, null));
+    }
+
+    @Test
     void aMissingRightIsNamedWithItsZnode() throws Exception {
         grant(path, Perms.READ, "app");
         assertThatThrownBy(() -> open("app", ""))
