@@ -38,7 +38,7 @@ public final class DynamoDbLeases implements ProviderBuilder {
     static final String NAMESPACE = "leases";
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
 
-    /** The next waiter reads the record eight times per ttl, and the others half as often. */
+    /** Each waiter reads the record eight times per ttl. */
     private static final WaitBound BOUND = new WaitBound(Duration.ofSeconds(1), 0.6);
 
     static final ProviderTraits TRAITS = ProviderTraits.of(

@@ -44,7 +44,7 @@ public final class JdbcLeases implements ProviderBuilder {
                     Capability.CLOCK_FREE_EXPIRY)
             .withWaiting(Duration.ofMillis(500), Duration.ofSeconds(1), 2);
 
-    /** Without notifications, the next waiter reads the record at least eight times per ttl, and the others half as often. */
+    /** Without notifications, each waiter reads the record at least eight times per ttl. */
     private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
 
     /** Reading a row by its primary key costs the server little. */
