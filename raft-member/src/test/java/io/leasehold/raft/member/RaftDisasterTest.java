@@ -168,9 +168,21 @@ class RaftDisasterTest {
             await().atMost(Cluster.PATIENCE).until(() -> wiped.log().contains("belongs to another disk"));
             wiped.process().kill();
         } else {
-            assertThat(tryStart(wiped).orElse("it runs")).contains("belongs to another disk");
+            requireRefused(wiped, lagging, sound);
         }
         restore(wiped);
+    }
+
+    /** It must refuse to start, unless no peer has answered it in time. Then it runs without a vote until one does. */
+    private static void requireRefused(Node wiped, Node... peers) {
+        if (tryStart(wiped).isEmpty()) {
+            for (Node peer : peers) {
+                assertThat(wiped.log()).contains(peer.member() + " does not answer");
+            }
+            await().atMost(Cluster.PATIENCE).until(() -> wiped.log().contains("belongs to another disk"));
+            wiped.process().kill();
+        }
+        assertThat(wiped.log()).contains("belongs to another disk");
     }
 
     /** Returns what the member has printed if it refuses to start. */
