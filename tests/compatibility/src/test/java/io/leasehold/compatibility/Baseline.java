@@ -40,7 +40,19 @@ class Baseline {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"file", "raft", "h2", "postgresql", "mariadb", "redis", "etcd", "zookeeper", "dynamodb", "s3"})
+            strings = {
+                "file",
+                "raft",
+                "h2",
+                "postgresql",
+                "mariadb",
+                "redis",
+                "etcd",
+                "zookeeper",
+                "dynamodb",
+                "s3",
+                "kubernetes"
+            })
     void data(String name, @TempDir Path work) throws Exception {
         Build release = new Build(
                 Files.readAllLines(checkout.resolve(".leasehold-build/current")).get(1));

@@ -38,6 +38,7 @@ interface Store extends AutoCloseable {
             case "zookeeper" -> new ZooKeeperStore(work);
             case "dynamodb" -> new DynamoDbStore(work);
             case "s3" -> new S3Store(work);
+            case "kubernetes" -> new KubernetesStore(work);
             default -> throw new IllegalArgumentException("there is no store " + name);
         };
     }
