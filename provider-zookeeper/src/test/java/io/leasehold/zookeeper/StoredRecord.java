@@ -37,14 +37,14 @@ final class StoredRecord {
     }
 
     void exhaustGeneration() {
-        replace("\"generation\":\"1\"", "\"generation\":\"" + Long.MAX_VALUE + "\"");
+        replace("\"generation\":\"\\d+\"", "\"generation\":\"" + Long.MAX_VALUE + "\"");
     }
 
-    private void replace(String what, String by) {
+    private void replace(String pattern, String by) {
         change(bytes -> {
             String json = new String(bytes, StandardCharsets.UTF_8);
-            assertThat(json).contains(what);
-            return json.replace(what, by).getBytes(StandardCharsets.UTF_8);
+            assertThat(json).containsPattern(pattern);
+            return json.replaceFirst(pattern, by).getBytes(StandardCharsets.UTF_8);
         });
     }
 
