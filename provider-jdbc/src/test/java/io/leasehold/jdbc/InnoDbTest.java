@@ -75,6 +75,9 @@ class InnoDbTest {
                 .isInstanceOf(LeaseUnavailableException.class)
                 .hasMessageContaining("Access denied")
                 .hasMessageNotContaining("wr0ng");
+        try (LeaseClient leases = LeaseClient.open(url + "secret")) {
+            leases.tryAcquire("orders").orElseThrow().release(); // a first grant only inserts
+        }
         server.run("revoke update on leasehold from app@'127.0.0.1'");
         try (LeaseClient leases = LeaseClient.open(url + "secret")) {
             assertThatThrownBy(() -> leases.tryAcquire("orders"))
