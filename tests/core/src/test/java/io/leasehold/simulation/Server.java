@@ -218,6 +218,7 @@ final class Server {
         }
         recent.clear();
         downUntil = world.time.now() + down;
+        startMicros = Math.min(startMicros, micros() + (long) (down * 1e6)); // this may end an earlier outage early
         world.time.after(
                 down,
                 () -> new TreeMap<>(watchers)
