@@ -133,6 +133,13 @@ class RecipeSimulationTest {
         requireCaught(control.name(), control.check, seed -> play(control.recipe, seed, code, recipes -> {}));
     }
 
+    /** In this seed, a process with a short-lived name publishes a size while the lowest term is raised. */
+    @Test
+    void aRaisedTermHidesNoMemberOfAShortLivedGroup() {
+        assertThat(play(Recipe.GROUP, 187, new SimulatedRecipes(), recipes -> {}).failures)
+                .isEmpty();
+    }
+
     @Test
     void aStoreWithOldReadsIsCaught() {
         requireCaught(
