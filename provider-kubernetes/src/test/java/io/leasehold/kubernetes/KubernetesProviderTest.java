@@ -177,14 +177,16 @@ class KubernetesProviderTest {
                 .uri(namespace.uri())
                 .shareHeartbeatsFrom(1)
                 .open()) {
+            List<Lease> held = new ArrayList<>();
             for (String key : List.of("job", "jobs/1")) {
-                leases.acquire(LeaseSpec.of(key).ttl(DAY).heartbeatPeriod(Duration.ofMillis(100)), LONG);
+                held.add(leases.acquire(LeaseSpec.of(key).ttl(DAY).heartbeatPeriod(Duration.ofMillis(100)), LONG));
             }
             await().atMost(LONG)
                     .until(() ->
                             !leases.inspect("jobs/1").orElseThrow().session().isEmpty());
             await().atMost(LONG).until(() -> leases.inspect("job").orElseThrow().beat() > 3);
             assertThat(leases.inspect("job").orElseThrow().session()).isEmpty();
+            assertThat(held).allMatch(Lease::isHeld);
         }
     }
 

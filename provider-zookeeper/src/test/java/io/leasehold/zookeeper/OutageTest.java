@@ -55,7 +55,7 @@ class OutageTest {
                 LeaseClient leases = LeaseClient.open(Opened.uri(server.address(), "away"));
                 LeaseClient others = LeaseClient.open(Opened.uri(server.address(), "away"))) {
             Lease lease = leases.acquire(LeaseSpec.of("held").ttl(Duration.ofMinutes(2)));
-            others.acquire(LeaseSpec.of("waited").ttl(Duration.ofMinutes(2)));
+            Lease awaited = others.acquire(LeaseSpec.of("waited").ttl(Duration.ofMinutes(2)));
             List<CompletableFuture<Lease>> waits = IntStream.range(0, 5)
                     .mapToObj(i -> leases.acquireAsync(LeaseSpec.of("waited"), Duration.ofHours(1)))
                     .toList();
@@ -69,7 +69,7 @@ class OutageTest {
             await().atMost(Opened.SOON)
                     .ignoreExceptions()
                     .until(() -> leases.inspect("held").isPresent());
-            assertThat(lease.isHeld()).isTrue();
+            assertThat(List.of(lease, awaited)).allMatch(Lease::isHeld);
             assertThat(waits).noneMatch(CompletableFuture::isDone);
         }
     }

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A client in virtual time on one thread: requests and callbacks run where they are made. */
 final class Bench implements AutoCloseable {
@@ -23,6 +24,9 @@ final class Bench implements AutoCloseable {
     final ScriptedProvider provider;
     final List<LeaseEvent> events = new ArrayList<>();
     final LeaseClient client;
+
+    /** A lease whose handle the garbage collector finds gets no more heartbeats. */
+    private final List<Lease> handles = new CopyOnWriteArrayList<>();
 
     Bench() {
         provider = new ScriptedProvider(clock);
@@ -55,7 +59,9 @@ final class Bench implements AutoCloseable {
 
     Lease acquire(LeaseSpec spec) {
         try {
-            return client.tryAcquire(spec).orElseThrow();
+            Lease lease = client.tryAcquire(spec).orElseThrow();
+            handles.add(lease);
+            return lease;
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

@@ -158,9 +158,13 @@ class HygieneTest {
     }
 
     @Test
-    void aLeaseWhoseEndSomebodyWaitsForIsNotForgotten() {
+    void aLeaseWhoseEndSomebodyWaitsForIsNotForgotten() throws InterruptedException {
         try (Bench bench = new Bench()) {
-            CompletableFuture<LossReason> ended = bench.acquire("a").ended().toCompletableFuture();
+            CompletableFuture<LossReason> ended = bench.client
+                    .tryAcquire(Bench.spec("a"))
+                    .orElseThrow()
+                    .ended()
+                    .toCompletableFuture();
             for (int i = 0; i < 50; i++) {
                 System.gc();
                 bench.advance(Bench.TTL.dividedBy(5));
