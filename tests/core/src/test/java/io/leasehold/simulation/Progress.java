@@ -227,7 +227,11 @@ final class Progress {
         boolean isOfAbsent = id.map(askers::get)
                 .filter(node -> node.isGone() || node.machine.troubledUntil() > now() - scenario.expiry())
                 .isPresent();
-        boolean isHoldOfAbsent = id.isPresent() && !askers.containsKey(id.get()) && user != null && user.isGone();
+        // if its process cannot free the rest of a minimum hold, that expires as the lease of a dead holder does
+        boolean isHoldOfAbsent = id.isPresent()
+                && !askers.containsKey(id.get())
+                && user != null
+                && (user.isGone() || isTroubled(user, grantedAt));
         if (isOfAbsent || isHoldOfAbsent || id.filter(lost::contains).isPresent() || reservedAt == now()) {
             blockedAt = now();
         }
