@@ -45,8 +45,7 @@ record DerivedKeys(LeaseSpec spec, Kind kind) {
         LeaseSpec derived = LeaseSpec.of(key(part, number)).ttl(spec.ttl()).margin(spec.margin());
         derived = spec.heartbeatPeriod().map(derived::heartbeatPeriod).orElse(derived);
         derived = spec.holder().map(derived::holder).orElse(derived);
-        // just after the lowest term was raised, a release would delete a size that holders of the former term still
-        // need
+        // after the lowest term was raised, a release would delete a size that older holders still need
         return spec.isShortLived() && part != Part.SIZE ? derived.shortLived() : derived;
     }
 
