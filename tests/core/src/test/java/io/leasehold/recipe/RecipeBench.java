@@ -6,6 +6,7 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSpec;
+import io.leasehold.ProviderTraits;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.ScriptedProvider;
@@ -22,8 +23,16 @@ final class RecipeBench implements AutoCloseable {
     static final LeaseSpec SPEC = LeaseSpec.of("job").ttl(TTL);
 
     final ManualClock clock = new ManualClock();
-    final ScriptedProvider provider = new ScriptedProvider(clock);
+    final ScriptedProvider provider;
     private final List<LeaseClient> clients = new ArrayList<>();
+
+    RecipeBench() {
+        provider = new ScriptedProvider(clock);
+    }
+
+    RecipeBench(ProviderTraits traits) {
+        provider = new ScriptedProvider(clock, traits);
+    }
 
     LeaseClient client(String holder, LeaseListener... listeners) {
         LeaseClient.Builder builder = builder(provider).holder(HolderId.of(holder));

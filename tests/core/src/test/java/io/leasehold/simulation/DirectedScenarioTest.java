@@ -267,6 +267,22 @@ class DirectedScenarioTest {
     }
 
     @Test
+    void aMinimumHoldWhoseProcessIsPausedEndsSoonAfterTheNextPoll() {
+        play(() -> {
+            Node first = world.node("first");
+            Lease lease = take(first, SPEC.minimumHold(Duration.ofSeconds(2)));
+            CompletableFuture<Lease> next = waitFor(world.node("next"));
+            world.time.pass(1);
+            lease.release();
+            first.machine.pause(10 * TTL);
+            world.time.pass(0.9);
+            assertThat(next).isNotDone();
+            pass(0.14);
+            assertThat(granted(next).token()).isGreaterThan(lease.token());
+        });
+    }
+
+    @Test
     void r9_5_waitersThatGiveUpDoNotRestartAReservation() {
         play(() -> {
             take(world.node("first"), SPEC).handOver(HolderId.of("absent"));
