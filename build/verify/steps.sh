@@ -43,9 +43,9 @@ step_provider() {
   return "$status"
 }
 
-# Those of the providers run in their steps.
+# Those of the providers and of the simulation run in their steps.
 step_slow() {
-  maven_test "-Dtest=**/*Test$(printf ',!io/leasehold/%s/**/*' "${providers[@]}")" -Dgroups=slow -DexcludedGroups=upgrade
+  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]}")" -Dgroups=slow -DexcludedGroups=upgrade
 }
 
 step_simulation() {
