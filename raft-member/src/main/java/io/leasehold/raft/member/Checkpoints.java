@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What the library's files must at least say. The library keeps its vote and its members without a checksum, so the file {@code checked} has a
- * copy of both. The file {@code committed} says how far the log must reach. Each is written after the original, which may therefore be newer.
+ * copy of both. The file {@code committed} says how far the log must reach, and {@code checked} has an older copy of that, too. Each is written after the original, which may therefore be newer.
  */
 final class Checkpoints {
 
@@ -31,6 +31,9 @@ final class Checkpoints {
     private static final String MEMBERS = "members";
     private static final String INDEX = "index";
 
+    /** The copy of the index costs fsyncs, so it may lag by so many entries. */
+    private static final long LONGEST_LAG = 1_000;
+
     private final Layout layout;
     private Map<String, String> copies;
     private volatile long committed;
@@ -38,10 +41,10 @@ final class Checkpoints {
     Checkpoints(Layout layout) throws IOException {
         this.layout = layout;
         this.copies = Files.exists(layout.copies()) ? CheckedFile.read(layout.copies()) : Map.of();
-        this.committed = readCommitted(layout.committed());
+        this.committed = Math.max(readCommitted(layout.committed()), syncedIndex());
     }
 
-    /** The file is never fsynced, so a crash may leave anything. Without it, less damage is found. */
+    /** The file is never fsynced, so a crash may leave anything. Then the copy counts, and less damage is found. */
     private static long readCommitted(Path file) throws IOException {
         try {
             if (Files.exists(file)) {
@@ -65,6 +68,19 @@ final class Checkpoints {
             Files.write(layout.committed(), CheckedFile.content(Map.of(INDEX, Long.toString(index))), CREATE, WRITE);
             committed = index;
         }
+        syncIndexIfBehind();
+    }
+
+    /** Without any index, a write that a power loss has torn cannot be told from damage. */
+    private synchronized void syncIndexIfBehind() throws IOException {
+        long synced = syncedIndex();
+        if (committed > synced && (synced < 0 || committed - synced >= LONGEST_LAG)) {
+            save(Map.of(INDEX, Long.toString(committed)));
+        }
+    }
+
+    private long syncedIndex() {
+        return Long.parseLong(copies.getOrDefault(INDEX, "-1"));
     }
 
     /** Must precede each message that depends on the vote. */

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -84,6 +86,13 @@ class StoredLogTest {
                 .hasMessageContaining("leasehold raft restore");
     }
 
+    private void forgetWhatWasCommitted() throws IOException {
+        Files.deleteIfExists(layout.committed());
+        Map<String, String> copies = new HashMap<>(CheckedFile.read(layout.copies()));
+        copies.remove("index");
+        Files.write(layout.copies(), CheckedFile.content(copies));
+    }
+
     private SnapshotFile snapshot() throws IOException {
         return SnapshotFile.in(layout.snapshots()).get(0);
     }
@@ -91,7 +100,7 @@ class StoredLogTest {
     /** Also in the last entry, and although nothing says that it was committed. */
     @Test
     void aFlippedBitInAnyByteIsRefusedWithTheNameOfItsFile() throws IOException {
-        Files.delete(layout.committed());
+        forgetWhatWasCommitted();
         List<Path> files = Stream.concat(
                         LogFiles.in(layout.directory()).stream(),
                         Stream.of(snapshot().path(), layout.identity(), layout.copies(), layout.members()))
@@ -157,6 +166,48 @@ class StoredLogTest {
         requireRefused(newest, "a lost sector");
     }
 
+    /** Nothing fsyncs the file {@code committed}. */
+    @Test
+    void aPowerLossThatTearsBothTheLogAndItsHintIsSurvived() throws IOException {
+        int sound = (int) Files.size(newest);
+        for (int i = 0; i < 8; i++) {
+            Files.write(newest, LogFiles.nextEntry(newest), StandardOpenOption.APPEND);
+        }
+        byte[] torn = Files.readAllBytes(newest);
+        Arrays.fill(torn, sound, (sound / 512 + 1) * 512, (byte) 0);
+        assertThat(new SegmentFile(Files.write(newest, torn)).rest()).isEqualTo(SegmentFile.Rest.HOLE);
+        Files.write(layout.committed(), new byte[8]);
+        assertThat(check()).isEqualTo(last);
+
+        Files.write(newest, torn);
+        forgetWhatWasCommitted();
+        requireRefused(newest, "a lost sector, where nothing tells what was committed");
+    }
+
+    @Test
+    void theFsyncedIndexFollowsWithinAThousandEntries() throws IOException {
+        forgetWhatWasCommitted();
+        Checkpoints checkpoints = new Checkpoints(layout);
+        List<Long> afterPowerLoss = new ArrayList<>();
+        for (long index : List.of(0L, 999L, 1_000L, 1_001L, 5_000L)) {
+            checkpoints.saveCommitted(index);
+            assertThat(new Checkpoints(layout).committed()).isEqualTo(index);
+            Files.write(layout.committed(), new byte[0]);
+            afterPowerLoss.add(new Checkpoints(layout).committed());
+        }
+        assertThat(afterPowerLoss).containsExactly(0L, 0L, 1_000L, 1_000L, 5_000L);
+    }
+
+    @Test
+    void aDirectoryWithOnlyTheHintGetsTheFsyncedIndexWithoutANewEntry() throws IOException {
+        byte[] hint = Files.readAllBytes(layout.committed());
+        forgetWhatWasCommitted();
+        Files.write(layout.committed(), hint);
+        new Checkpoints(layout).saveCommitted(last.getIndex());
+        Files.delete(layout.committed());
+        assertThat(new Checkpoints(layout).committed()).isEqualTo(last.getIndex());
+    }
+
     @Test
     void aLogThatHasLostCommittedEntriesIsRefused() throws IOException {
         LogFiles.truncate(newest, Files.size(newest) - 10);
@@ -201,7 +252,7 @@ class StoredLogTest {
             requireRefused(layout.vote(), damaged);
         }
         FileUtils.deleteFully(layout.storage());
-        Files.delete(layout.committed());
+        forgetWhatWasCommitted();
         requireRefused(layout.members(), "a deleted directory");
     }
 
