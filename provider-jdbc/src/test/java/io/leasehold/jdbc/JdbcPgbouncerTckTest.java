@@ -1,8 +1,11 @@
 package io.leasehold.jdbc;
 
+import static org.awaitility.Awaitility.await;
+
 import io.leasehold.tck.LeaseProviderFixture;
 import io.leasehold.tck.LeaseProviderTck;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +44,29 @@ class JdbcPgbouncerTckTest extends LeaseProviderTck {
             public String name() {
                 return super.name() + " behind PgBouncer, transaction mode";
             }
+
+            @Override
+            public void restartBackend() {
+                super.restartBackend();
+                awaitPooler();
+            }
+
+            @Override
+            public void killBackend() {
+                super.killBackend();
+                awaitPooler();
+            }
+
+            @Override
+            public void putBackOlderData() {
+                super.putBackOlderData();
+                awaitPooler();
+            }
         };
+    }
+
+    /** If it has met the server while that was down, it refuses clients until it has logged in again. */
+    private static void awaitPooler() {
+        await().atMost(Duration.ofMinutes(1)).until(pooler::answers);
     }
 }

@@ -101,6 +101,10 @@ record SqlServer(ServerProcess process, int port, String form) implements AutoCl
         }
     }
 
+    boolean answers() {
+        return answers(url());
+    }
+
     String url() {
         return url(port);
     }
