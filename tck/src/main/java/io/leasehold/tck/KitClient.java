@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
@@ -310,7 +311,19 @@ final class KitClient implements AutoCloseable {
 
     /** Lets the production client wait for the key, longer than any test takes. */
     CompletableFuture<Lease> waitFor(String key) {
-        return leases.acquireAsync(spec(key), Duration.ofHours(1));
+        return waitFor(spec(key));
+    }
+
+    private CompletableFuture<Lease> waitFor(LeaseSpec spec) {
+        return leases.acquireAsync(spec, Duration.ofHours(1));
+    }
+
+    /** As {@link #waitFor(String)}, for a key that is held. Returns once the back end has answered, so that later waiters arrive later. */
+    CompletableFuture<Lease> queueFor(String key) {
+        AtomicBoolean isAnswered = new AtomicBoolean();
+        CompletableFuture<Lease> wait = waitFor(spec(key).onHeldByOther(record -> isAnswered.set(true)));
+        kit.await("the answer that the key is held", kit.ttl(3), isAnswered::get);
+        return wait;
     }
 
     /** Releases a lease of a production client. Unlike {@link Lease#close()}, this fails if the back end does not answer. */

@@ -454,7 +454,7 @@ interface RaceRules {
         Lease lease = holder.lease(key);
         List<CompletableFuture<Lease>> waits = new ArrayList<>();
         for (KitClient waiter : kit.clients("waiter", 5)) {
-            waits.add(waiter.waitFor(key));
+            waits.add(waiter.queueFor(key));
             kit.pass(kit.ttl(0.05));
         }
         for (int i = 0; i < waits.size(); i++) {
