@@ -99,22 +99,24 @@ final class Subscriptions extends RedisPubSubAdapter<String, byte[]> {
     }
 
     private void subscribe(String name) {
-        CompletableFuture<StatefulRedisPubSubConnection<String, byte[]>> connecting;
-        try {
-            connecting = connections.compute(
-                    servers.of(name),
-                    (server, made) -> made == null || made.isCompletedExceptionally() ? connect(server) : made);
-        } catch (RuntimeException e) { // a cluster may have no server for the channel at the moment
-            connecting = CompletableFuture.failedFuture(e);
-        }
+        CompletableFuture<StatefulRedisPubSubConnection<String, byte[]>> connecting = connectionFor(name);
         var unused = connecting.whenComplete((connection, error) -> {
-            if (error == null && connection.isOpen()) { // another one may have taken its place meanwhile
-                subscribe(name, connection);
-            } else if (channels.containsKey(name)) {
+            boolean isDone = error == null && subscribeIfCurrent(name, connecting);
+            if (!isDone && channels.containsKey(name)) {
                 LOG.debug("no connection to subscribe to '{}'", name, error);
                 scheduler.schedule(() -> subscribe(name), AGAIN);
             }
         });
+    }
+
+    private CompletableFuture<StatefulRedisPubSubConnection<String, byte[]>> connectionFor(String name) {
+        try {
+            return connections.compute(
+                    servers.of(name),
+                    (server, made) -> made == null || made.isCompletedExceptionally() ? connect(server) : made);
+        } catch (RuntimeException e) { // a cluster may have no server for the channel at the moment
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     private CompletableFuture<StatefulRedisPubSubConnection<String, byte[]>> connect(Server server) {
@@ -139,6 +141,17 @@ final class Subscriptions extends RedisPubSubAdapter<String, byte[]> {
                 logged(name, connection.async().ssubscribe(name));
             }
         });
+    }
+
+    /** A connection that was replaced while it opened may still be open, but its subscriptions would end with it. */
+    private synchronized boolean subscribeIfCurrent(
+            String name, CompletableFuture<StatefulRedisPubSubConnection<String, byte[]>> opened) {
+        StatefulRedisPubSubConnection<String, byte[]> connection = opened.join();
+        if (!connection.isOpen() || !connections.containsValue(opened)) {
+            return false;
+        }
+        subscribe(name, connection);
+        return true;
     }
 
     private synchronized void subscribe(String name, StatefulRedisPubSubConnection<String, byte[]> connection) {
