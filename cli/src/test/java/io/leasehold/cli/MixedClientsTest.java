@@ -38,6 +38,8 @@ class MixedClientsTest {
                     .uri(arguments[0])
                     .shareHeartbeatsFrom(1)
                     .open()) {
+                // Opens all connections. If one opens while 1a1d4582 subscribes, it may poll for each of its turns.
+                client.acquire("own-" + ProcessHandle.current().pid(), PATIENCE).close();
                 LeaseSpec spec = LeaseSpec.of("turns").ttl(Duration.ofSeconds(5));
                 for (int turn = 1; turn <= TURNS; turn++) {
                     try (Lease lease = client.acquire(spec, PATIENCE)) {
