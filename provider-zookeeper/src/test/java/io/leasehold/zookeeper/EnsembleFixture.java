@@ -71,7 +71,8 @@ final class EnsembleFixture implements LeaseProviderFixture {
     /** A member is ready only among others. */
     private void together(Consumer<ServerProcess> action) {
         CompletableFuture.allOf(ensemble.members().stream()
-                        .map(member -> CompletableFuture.runAsync(() -> action.accept(member.process())))
+                        .map(member -> CompletableFuture.runAsync(
+                                () -> action.accept(member.process()), TestEnsemble.TOGETHER))
                         .toArray(CompletableFuture[]::new))
                 .join();
     }

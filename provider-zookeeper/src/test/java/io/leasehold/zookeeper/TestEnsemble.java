@@ -2,6 +2,7 @@ package io.leasehold.zookeeper;
 
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.spi.DaemonThreads;
 import io.leasehold.tck.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
 /** Three real ZooKeeper servers that elect a leader. */
@@ -25,6 +27,9 @@ final class TestEnsemble implements AutoCloseable {
 
     private static final Duration ELECTION = Duration.ofSeconds(60);
 
+    /** A member is ready only among others, and the common pool may have a single thread. */
+    static final Executor TOGETHER = task -> DaemonThreads.start("ensemble-member", task);
+
     private final List<TestServer> members;
     private final PeerNetwork network;
 
@@ -37,7 +42,7 @@ final class TestEnsemble implements AutoCloseable {
         PeerNetwork network = new PeerNetwork(MEMBERS);
         List<CompletableFuture<TestServer>> starting = IntStream.rangeClosed(1, MEMBERS)
                 .mapToObj(i -> CompletableFuture.supplyAsync(
-                        () -> start(directory.resolve("member-" + i), i, network, List.of(jvmOptions))))
+                        () -> start(directory.resolve("member-" + i), i, network, List.of(jvmOptions)), TOGETHER))
                 .toList();
         TestEnsemble ensemble =
                 new TestEnsemble(starting.stream().map(CompletableFuture::join).toList(), network);
