@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /** Groups 10 and 11: faults of the network, of the back end, of single messages, and of clocks. */
 interface FaultRules {
@@ -54,29 +54,44 @@ interface FaultRules {
     @LeaseRule(id = "10.1", side = ENGINE)
     default void r10_1_aHolderOutlivesASilenceShorterThanItsWindow(Kit kit, KitClient holder, KitClient waiter) {
         List<FlakyProvider> networks = List.of(holder.provider(), waiter.provider());
-        requireOutlived(kit, holder, waiter, 0.45, 3, story -> {
+        requireOutlived(kit, holder, waiter, 0.45, 3, (lease, story) -> {
             networks.forEach(network -> network.cut(Fault.HOLD_REQUEST));
             story.run();
             networks.forEach(FlakyProvider::heal);
-            networks.forEach(FlakyProvider::deliverHeld);
+            networks.forEach(network -> network.deliverHeldPaced(() -> awaitOverdueHeartbeat(kit, lease)));
         });
+    }
+
+    /** Each held request becomes a new write. In real time, a heartbeat would lose against one after the other, and so the silence would go on. */
+    private static void awaitOverdueHeartbeat(Kit kit, Lease lease) {
+        if (!kit.time().isVirtual()) {
+            kit.await(
+                    "a heartbeat, or the end of the lease,",
+                    kit.ttl(),
+                    () -> !lease.isHeld() || lease.remaining().compareTo(kit.ttl(0.5)) > 0);
+        }
     }
 
     /** The same holds if the back end itself stands still. */
     @LeaseRule(id = "10.1", side = ENGINE)
     default void r10_1_aHolderOutlivesAPauseOfTheBackEnd(Kit kit, KitClient holder, KitClient waiter) {
-        requireOutlived(kit, holder, waiter, 0.3, 1, kit::whilePaused);
+        requireOutlived(kit, holder, waiter, 0.3, 1, (lease, story) -> kit.whilePaused(story));
     }
 
     private static void requireOutlived(
-            Kit kit, KitClient holder, KitClient waiter, double shorter, double longer, Consumer<Runnable> inSilence) {
+            Kit kit,
+            KitClient holder,
+            KitClient waiter,
+            double shorter,
+            double longer,
+            BiConsumer<Lease, Runnable> inSilence) {
         Lease lease = holder.lease(kit.key("silence"));
         CompletableFuture<Lease> wait = waiter.waitFor(lease.key());
         kit.pass(kit.ttl(0.5));
-        inSilence.accept(() -> passExclusively(kit, shorter, lease, wait));
+        inSilence.accept(lease, () -> passExclusively(kit, shorter, lease, wait));
         passExclusively(kit, 1, lease, wait);
         assertTrue(lease.isHeld(), "the lease after a silence of " + shorter + " ttl");
-        inSilence.accept(() -> {
+        inSilence.accept(lease, () -> {
             passExclusively(kit, 1, lease, wait);
             assertFalse(lease.isHeld(), "the lease after a silence of one ttl: its window is over");
             passExclusively(kit, longer - 1, lease, wait);

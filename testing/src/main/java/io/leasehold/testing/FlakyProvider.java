@@ -147,12 +147,20 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
 
     /** Applies the requests that were held back, oldest first. Nobody hears whether they are answered. */
     public void deliverHeld() {
+        deliverHeldPaced(() -> {});
+    }
+
+    /** As {@link #deliverHeld()}, and runs the action before each request, for example to let time pass. */
+    public void deliverHeldPaced(Runnable beforeEach) {
         List<Runnable> late;
         synchronized (this) {
             late = List.copyOf(held);
             held.clear();
         }
-        late.forEach(Runnable::run);
+        for (Runnable request : late) {
+            beforeEach.run();
+            request.run();
+        }
     }
 
     /** How many requests of a kind came, whatever was done to them; one that many leases share counts once. */
