@@ -34,6 +34,7 @@ class RareSchedulesTest {
     private static final Map<Mutant, Schedule> SCHEDULES = new EnumMap<>(Map.<Mutant, Schedule>of(
             Mutant.TURN_COUNTED_FROM_ITS_NOTIFICATION, RareSchedulesTest::waiterIsPausedAcrossItsTurn,
             Mutant.WINDOW_COUNTED_FROM_THE_ANSWER, RareSchedulesTest::holderIsPausedBeforeTheAnswerToItsHeartbeat,
+            Mutant.CRASH_RESTARTS_NO_OBSERVATION, RareSchedulesTest::crashLosesAllHeartbeatsSinceAnObservation,
             Mutant.FIRST_GRANT_IGNORES_THE_CLEANUP, RareSchedulesTest::forgottenKeyIsUsedAgain,
             Mutant.FIRST_GRANT_IGNORES_THE_LOWEST_TERM, world -> lowestTermIsRaised(world, "another key"),
             Mutant.LOWEST_TERM_SKIPS_PRESENT_KEYS, world -> lowestTermIsRaised(world, World.KEY),
@@ -55,6 +56,7 @@ class RareSchedulesTest {
     private static Map<Check, String> failures(Mutant mutant, ClientCode code) {
         Scenario scenario = new Scenario();
         scenario.hasAges = true;
+        scenario.hasEpochs = mutant == Mutant.CRASH_RESTARTS_NO_OBSERVATION;
         scenario.shareFrom = mutant.name().contains("SESSION") ? 1 : 8;
         World world = World.of(scenario, code);
         world.progress.disturb(Scenario.FOREVER);
@@ -107,6 +109,22 @@ class RareSchedulesTest {
         CompletableFuture<Lease> next = use(world, world.node("second"));
         world.time.pass(2 * TTL);
         assertThat(List.of(held, next)).allMatch(CompletableFuture::isDone);
+    }
+
+    private static void crashLosesAllHeartbeatsSinceAnObservation(World world) throws InterruptedException {
+        Node first = world.node("first");
+        CompletableFuture<Lease> held = use(world, first);
+        Node observer = world.node("second");
+        world.time.pass(0.3 * TTL);
+        assertThat(observer.client.tryAcquire(SPEC)).isEmpty();
+        world.time.pass(0.6 * TTL);
+        first.machine.cut(10 * TTL);
+        assertThat(world.server.recover(0.01 * TTL, 0.6 * TTL)).contains(World.KEY);
+        world.time.pass(0.45 * TTL); // more than a ttl after the observation, and within the holder's window
+        assertThat(held.join().isHeld()).isTrue();
+        CompletableFuture<Lease> next = use(world, observer);
+        world.time.pass(2 * TTL);
+        assertThat(next).isCompleted();
     }
 
     private static void forgottenKeyIsUsedAgain(World world) throws InterruptedException {
