@@ -147,7 +147,7 @@ final class Subscriptions extends RedisPubSubAdapter<String, byte[]> {
     private synchronized boolean subscribeIfCurrent(
             String name, CompletableFuture<StatefulRedisPubSubConnection<String, byte[]>> opened) {
         StatefulRedisPubSubConnection<String, byte[]> connection = opened.join();
-        if (!connection.isOpen() || !connections.containsValue(opened)) {
+        if (!connection.isOpen() || connections.values().stream().noneMatch(current -> current == opened)) {
             return false;
         }
         subscribe(name, connection);
