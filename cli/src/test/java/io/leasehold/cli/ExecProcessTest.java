@@ -260,7 +260,7 @@ class ExecProcessTest {
 
     @Test
     void commandsThatTryOnceTakeOverFromASilentHolderBetweenThem() throws InterruptedException {
-        RunningCommand first = exec("--ttl 3s", SLEEPER);
+        RunningCommand first = exec("--ttl 10s", SLEEPER); // must outlast the start of the next JVM
         awaitSession(first);
         List<Long> group = first.group();
         Kill.stop(group);
