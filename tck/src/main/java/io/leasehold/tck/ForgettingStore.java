@@ -23,7 +23,7 @@ final class ForgettingStore implements AutoCloseable {
                             ProviderContext.of(clock, clock.newScheduler("forgetting")))
                     .traits(ProviderTraits.of(Duration.ofMillis(50), Capability.FORGETS_KEYS))
                     .build())
-            .clock(clock)
+            .clock(new ManualClock()) // the client would take a step for a suspend, and lose its leases
             .open();
 
     LeaseClient client() {
