@@ -7,6 +7,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.tck.ServerProcess;
 import java.io.File;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -26,6 +27,7 @@ class MixedClientsTest {
 
     private static final int TURNS = 300;
     private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final String READY = "ready for turns";
 
     @TempDir
     private Path directory;
@@ -34,12 +36,12 @@ class MixedClientsTest {
     static final class Worker {
         public static void main(String[] arguments) throws Exception {
             Path log = Path.of(arguments[1]);
-            try (LeaseClient client = LeaseClient.builder()
-                    .uri(arguments[0])
-                    .shareHeartbeatsFrom(1)
-                    .open()) {
-                // Opens all connections. If one opens while 1a1d4582 subscribes, it may poll for each of its turns.
-                client.acquire("own-" + ProcessHandle.current().pid(), PATIENCE).close();
+            // While classes load, 1a1d4582 may take its connection for dead and replace it. If it is subscribing just
+            // then, it loses the subscription and polls for each of its turns. So another client loads the classes.
+            connect(arguments[0]).close();
+            try (LeaseClient client = connect(arguments[0])) {
+                System.out.println(READY);
+                System.in.transferTo(OutputStream.nullOutputStream()); // ends when all are ready
                 LeaseSpec spec = LeaseSpec.of("turns").ttl(Duration.ofSeconds(5));
                 for (int turn = 1; turn <= TURNS; turn++) {
                     try (Lease lease = client.acquire(spec, PATIENCE)) {
@@ -50,6 +52,13 @@ class MixedClientsTest {
                     }
                 }
             }
+        }
+
+        private static LeaseClient connect(String uri) throws InterruptedException {
+            LeaseClient client =
+                    LeaseClient.builder().uri(uri).shareHeartbeatsFrom(1).open();
+            client.acquire("own-" + ProcessHandle.current().pid(), PATIENCE).close();
+            return client;
         }
     }
 
@@ -70,7 +79,8 @@ class MixedClientsTest {
             String java =
                     Path.of(System.getProperty("java.home"), "bin", "java").toString();
             for (String classPath : List.of(older, today, older, today)) {
-                workers.add(new ProcessBuilder(
+                Path output = directory.resolve("worker-" + workers.size());
+                Process worker = new ProcessBuilder(
                                 java,
                                 "-cp",
                                 classPath,
@@ -78,11 +88,25 @@ class MixedClientsTest {
                                 "redis://127.0.0.1:" + port,
                                 log.toString())
                         .redirectErrorStream(true)
-                        .redirectOutput(
-                                directory.resolve("worker-" + workers.size()).toFile())
-                        .start());
+                        .redirectOutput(output.toFile())
+                        .start();
+                workers.add(worker);
+                Awaitility.await()
+                        .atMost(PATIENCE)
+                        .until(() ->
+                                !worker.isAlive() || Files.readString(output).contains(READY));
+                assertThat(output).content().contains(READY);
             }
-            Awaitility.await().atMost(PATIENCE).until(() -> workers.stream().noneMatch(Process::isAlive));
+            for (Process worker : workers) {
+                worker.getOutputStream().close();
+            }
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(workers)
+                            .as(
+                                    "workers (older, today, older, today), after %d turns",
+                                    Files.readAllLines(log).size() / 2)
+                            .noneMatch(Process::isAlive));
             for (int i = 0; i < workers.size(); i++) {
                 assertThat(workers.get(i).exitValue())
                         .as("%s%n%s", Files.readString(directory.resolve("worker-" + i)), redis.logTail())
