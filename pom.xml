@@ -152,7 +152,10 @@
     <brings>none</brings>
     <!-- What a module adds to the options of Error Prone. -->
     <error-prone.more/>
-    <test.argLine>-Xmx512m -XX:+EnableDynamicAgentLoading</test.argLine>
+    <!-- Most tests end before the optimising compiler pays off. The sizes spare the collections of a growing JVM, which pause all threads. -->
+    <test.argLine>-Xms256m -Xmx512m -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+EnableDynamicAgentLoading</test.argLine>
+    <!-- Whether the tests of a class may overlap. They do only if the class asks for it, as a ParallelLeaseProviderTck does. -->
+    <test.parallel>false</test.parallel>
   </properties>
 
   <dependencyManagement>
@@ -724,6 +727,7 @@
               </configurationParameters>
             </properties>
             <systemPropertyVariables>
+              <junit.jupiter.execution.parallel.enabled>${test.parallel}</junit.jupiter.execution.parallel.enabled>
               <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
               <leasehold.tck.table.directory>${project.basedir}/src/test/resources/tck</leasehold.tck.table.directory>
               <!-- Faults on purpose make clients warn some hundred thousand times. -->

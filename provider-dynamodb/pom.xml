@@ -17,6 +17,7 @@
   <properties>
     <module.name>io.leasehold.dynamodb</module.name>
     <brings>software.amazon.awssdk</brings>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

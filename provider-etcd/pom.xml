@@ -17,6 +17,7 @@
   <properties>
     <module.name>io.leasehold.etcd</module.name>
     <brings>io.etcd</brings>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

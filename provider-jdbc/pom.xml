@@ -16,6 +16,7 @@
 
   <properties>
     <module.name>io.leasehold.jdbc</module.name>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

@@ -16,6 +16,7 @@
 
   <properties>
     <module.name>io.leasehold.kubernetes</module.name>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

@@ -16,6 +16,7 @@
 
   <properties>
     <module.name>io.leasehold.local</module.name>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

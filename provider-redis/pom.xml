@@ -17,6 +17,7 @@
   <properties>
     <module.name>io.leasehold.redis</module.name>
     <brings>io.lettuce</brings>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

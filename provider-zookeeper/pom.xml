@@ -17,6 +17,7 @@
   <properties>
     <module.name>io.leasehold.zookeeper</module.name>
     <brings>org.apache.*</brings>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

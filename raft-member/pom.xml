@@ -17,6 +17,7 @@
   <properties>
     <module.name>io.leasehold.raft.member</module.name>
     <brings>org.apache.ratis</brings>
+    <test.parallel>true</test.parallel>
   </properties>
 
   <dependencies>

@@ -63,10 +63,11 @@ count_tests() {
     END { printf "%d passed, %d failed, %d skipped\n", run - failed - skipped, failed, skipped }' "$@"
 }
 
-# Runs Maven on every module, one at a time, so that tests in real time have the processors for themselves.
+# Runs Maven on every module, as many at once as there are processors. Of two -T, the user's comes first and counts.
+# Two modules may fetch the same artifact at once, and Maven 3.8 would let them share a partial file.
 # --fail-at-end would skip all that depend on a failed module. --fail-never exits with 0, so the log has to tell.
 maven_to_the_end() {
-  maven "${maven_options[@]}" --fail-never "$@" | tee "$logs/maven.log" &&
+  maven "${maven_options[@]}" -T1C -Daether.connector.resumeDownloads=false --fail-never "$@" | tee "$logs/maven.log" &&
     grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log"
 }
 

@@ -1,9 +1,9 @@
 package io.leasehold.dynamodb;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 
-class DynamodbTckTest extends LeaseProviderTck {
+class DynamodbTckTest extends ParallelLeaseProviderTck {
 
     @Override
     protected LeaseProviderFixture newFixture() {

@@ -1,7 +1,7 @@
 package io.leasehold.etcd;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The kit on three members; too long for each build. {@link EtcdClusterTest} is in it. */
 @Tag("slow")
-class EtcdClusterTckTest extends LeaseProviderTck {
+class EtcdClusterTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;

@@ -1,7 +1,7 @@
 package io.leasehold.etcd;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The kit on a real etcd of one member. */
 @Tag("servers")
-class EtcdTckTest extends LeaseProviderTck {
+class EtcdTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;

@@ -1,8 +1,10 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -10,16 +12,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The kit on a real server of MariaDB. */
 @Tag("servers")
-class JdbcMariadbTckTest extends LeaseProviderTck {
+class JdbcMariadbTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;
+
+    @TempDir
+    Path ofDedicated;
 
     private static SqlServer server;
 
     @BeforeAll
     static void start() {
-        server = SqlServer.mariaDb(directory);
+        server = SqlServer.mariaDb(directory, "--max-connections=500");
     }
 
     @AfterAll
@@ -30,5 +35,10 @@ class JdbcMariadbTckTest extends LeaseProviderTck {
     @Override
     protected LeaseProviderFixture newFixture() {
         return new ServerFixture(server);
+    }
+
+    @Override
+    protected Optional<Supplier<LeaseProviderFixture>> dedicatedFixtures() {
+        return Optional.of(() -> ServerFixture.owning(SqlServer.mariaDb(ofDedicated)));
     }
 }

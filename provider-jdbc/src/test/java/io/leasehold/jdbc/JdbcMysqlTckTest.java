@@ -1,7 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The TCK on a real server of MySQL, with its own driver. */
 @Tag("servers")
 @Tag("slow")
-class JdbcMysqlTckTest extends LeaseProviderTck {
+class JdbcMysqlTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;
@@ -20,7 +20,7 @@ class JdbcMysqlTckTest extends LeaseProviderTck {
 
     @BeforeAll
     static void start() {
-        server = SqlServer.innoDb("mysql", directory);
+        server = SqlServer.innoDb("mysql", directory, "--max-connections=500");
     }
 
     @AfterAll

@@ -3,7 +3,7 @@ package io.leasehold.jdbc;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The TCK on PostgreSQL behind PgBouncer in transaction mode. */
 @Tag("servers")
 @Tag("slow")
-class JdbcPgbouncerTckTest extends LeaseProviderTck {
+class JdbcPgbouncerTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;

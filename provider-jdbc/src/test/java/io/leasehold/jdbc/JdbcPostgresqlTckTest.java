@@ -1,8 +1,10 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -10,16 +12,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The kit on a real server of PostgreSQL. */
 @Tag("servers")
-class JdbcPostgresqlTckTest extends LeaseProviderTck {
+class JdbcPostgresqlTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;
+
+    @TempDir
+    Path ofDedicated;
 
     private static PostgresPair server;
 
     @BeforeAll
     static void start() {
         server = new PostgresPair(directory);
+        server.allowConnections(500);
     }
 
     @AfterAll
@@ -29,6 +35,14 @@ class JdbcPostgresqlTckTest extends LeaseProviderTck {
 
     @Override
     protected LeaseProviderFixture newFixture() {
-        return server.newFixture();
+        return server.newFixture(() -> {});
+    }
+
+    @Override
+    protected Optional<Supplier<LeaseProviderFixture>> dedicatedFixtures() {
+        return Optional.of(() -> {
+            PostgresPair own = new PostgresPair(ofDedicated);
+            return own.newFixture(own::close);
+        });
     }
 }

@@ -52,7 +52,13 @@ final class PostgresPair implements AutoCloseable {
         return copy;
     }
 
-    LeaseProviderFixture newFixture() {
+    /** Standbys get the setting with their copy of the data. */
+    void allowConnections(int count) {
+        primary.run("alter system set max_connections = " + count);
+        primary.process().restart();
+    }
+
+    LeaseProviderFixture newFixture(Runnable afterClose) {
         return new ServerFixture(primary) {
             private final FaultProxy other = proxyTo(otherPort);
 
@@ -81,6 +87,7 @@ final class PostgresPair implements AutoCloseable {
             public void close() {
                 super.close();
                 other.close();
+                afterClose.run();
             }
         };
     }

@@ -25,6 +25,17 @@ class ServerFixture extends SqlFixture implements ServerProcessFixture {
         this.proxy = proxyTo(port);
     }
 
+    /** Ends the server after the test. */
+    static ServerFixture owning(SqlServer server) {
+        return new ServerFixture(server) {
+            @Override
+            public void close() {
+                super.close();
+                server.close();
+            }
+        };
+    }
+
     static FaultProxy proxyTo(int port) {
         return FaultProxy.to(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     }

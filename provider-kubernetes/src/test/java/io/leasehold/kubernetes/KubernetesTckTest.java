@@ -1,7 +1,7 @@
 package io.leasehold.kubernetes;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The TCK on a real API server. */
 @Tag("servers")
-class KubernetesTckTest extends LeaseProviderTck {
+class KubernetesTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;

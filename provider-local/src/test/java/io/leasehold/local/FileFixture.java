@@ -68,6 +68,7 @@ final class FileFixture implements LeaseProviderFixture {
 
     private static Path link(Path link, Path target) {
         try {
+            Files.createDirectories(link.getParent());
             return Files.createSymbolicLink(link, target);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -1,7 +1,7 @@
 package io.leasehold.redis;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
-class RedisClusterTckTest extends LeaseProviderTck {
+class RedisClusterTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;

@@ -1,7 +1,7 @@
 package io.leasehold.s3;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The kit on a real server of MinIO. */
 @Tag("servers")
-class S3TckTest extends LeaseProviderTck {
+class S3TckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     static Path directory;

@@ -2,7 +2,7 @@ package io.leasehold.zookeeper;
 
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
-class ZookeeperEnsembleTckTest extends LeaseProviderTck {
+class ZookeeperEnsembleTckTest extends ParallelLeaseProviderTck {
 
     private static TestEnsemble ensemble;
 

@@ -2,13 +2,13 @@ package io.leasehold.zookeeper;
 
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
-class ZookeeperTckTest extends LeaseProviderTck {
+class ZookeeperTckTest extends ParallelLeaseProviderTck {
 
     private static TestServer server;
 

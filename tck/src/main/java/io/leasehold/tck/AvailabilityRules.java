@@ -27,6 +27,7 @@ interface AvailabilityRules {
 
     /** One client has a single lease, and another one has so many that they share their heartbeats. */
     @LeaseRule(id = "10.8")
+    @Lane.Early
     default void r10_8_lateAnswersAreOnlySlow(Kit kit) {
         FaultProxy proxy = kit.fixture().proxy();
         kit.useRealTime();
@@ -73,6 +74,7 @@ interface AvailabilityRules {
 
     /** Each member is isolated in turn, so the rule meets the leader, and the member that the clients have chosen. */
     @LeaseRule(id = "10.9")
+    @Lane.WholeServer
     default void r10_9_clientsAvoidAMemberThatIsCutFromItsPeers(Kit kit) {
         kit.useRealTime();
         KitClient holder = kit.client("holder");

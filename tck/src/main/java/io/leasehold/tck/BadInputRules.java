@@ -77,6 +77,7 @@ interface BadInputRules {
     /** More than sixty legal keys that a careless encoding would confuse are held at the same time, each by its own lease. */
     @LeaseRule(id = "13.1")
     @ShortRun
+    @Lane.Busy
     default void r13_1_hostileKeysNeverCollide(Kit kit, KitClient client) {
         List<LeaseGuard> guards = new ArrayList<>();
         for (String name : hostileNames()) {
@@ -195,6 +196,7 @@ interface BadInputRules {
 
     /** A record that is damaged, foreign or newer is refused with a named error. It is not overwritten, and its key is not free. */
     @LeaseRule(id = "13.4")
+    @Lane.Early
     default void r13_4_anUnreadableRecordIsNotFree(Kit kit) {
         for (Damage damage : Damage.values()) {
             String key = kit.key("damaged-" + damage);

@@ -67,6 +67,7 @@ interface CapabilityRules {
 
     /** If the live back end no longer gives a declared capability, the provider withdraws it, with a reason and an event. */
     @LeaseRule(id = "14.2")
+    @Lane.WholeServer
     default void r14_2_aCapabilityNotGivenIsWithdrawn(Kit kit, KitClient client) {
         Capability taken = kit.fixture().weakenBackend();
         assertThat(kit.client("at-start").provider().traits().withdrawn())

@@ -4,6 +4,7 @@ import io.leasehold.spi.DaemonThreads;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -40,6 +41,17 @@ final class ConcurrentStart {
 
     static void run(Runnable... tasks) {
         List<Object> unused = call(Stream.of(tasks).map(Executors::callable).toList());
+    }
+
+    /** As {@link #run}, for tasks that may take minutes. Only an interrupt ends the wait. */
+    static void runToTheEnd(List<Runnable> tasks) {
+        List<Callable<Object>> calls = tasks.stream().map(Executors::callable).toList();
+        Kit.unchecked(() -> THREADS.invokeAll(calls)).forEach(ConcurrentStart::result);
+    }
+
+    /** Runs a task that may block. The JVM's common pool can have a single thread. */
+    static CompletableFuture<Void> runAsync(Runnable task) {
+        return CompletableFuture.runAsync(task, THREADS);
     }
 
     /** Starts one task alone, and does not wait for it. */

@@ -36,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -88,6 +89,7 @@ interface CoreRules {
 
     /** However short its timeout is, a call ends in a documented outcome, and "unavailable" means that nothing changed. */
     @LeaseRule(id = "1.2")
+    @Lane.Busy
     default void r1_2_unavailableMeansThatNothingChanged(Kit kit, KitClient client) {
         for (int i = 0; i < kit.times(40, 20); i++) {
             String key = kit.key("hasty-" + i);
@@ -118,6 +120,7 @@ interface CoreRules {
     }
 
     @LeaseRule(id = "1.2")
+    @Lane.WholeServer
     default void r1_2_aSilentBackEndIsNotWaitedFor(Kit kit, String key, KitClient client) {
         LeaseGuard guard = client.grant(key);
         Duration timeout = Duration.ofMillis(500);
@@ -243,11 +246,12 @@ interface CoreRules {
 
     /** Clients come and go, and are cut off and come back. Never do two of them believe at one time that they hold a key. */
     @LeaseRule(id = "2.2", side = ENGINE)
+    @Lane.Early
     default void r2_2_beliefsNeverOverlap(Kit kit) {
         long seed = kit.seed();
         int runs = kit.times(20, 1);
-        int takeovers = 0;
-        for (int run = 0; run < runs || (takeovers == 0 && run < 10 * runs); run++) {
+        int takeovers = sum(randomRuns(kit, runs), HistorySummary::takeovers);
+        for (int run = runs; takeovers == 0 && run < 10 * runs; run++) {
             takeovers += RandomRun.requireNoViolation(kit, seed + run).takeovers();
         }
         assertThat(takeovers)
@@ -255,8 +259,18 @@ interface CoreRules {
                 .isPositive();
     }
 
+    private static List<HistorySummary> randomRuns(Kit kit, int count) {
+        long seed = kit.seed();
+        return kit.runAll(count, (own, run) -> RandomRun.requireNoViolation(own, seed + run));
+    }
+
+    private static int sum(List<HistorySummary> runs, ToIntFunction<HistorySummary> count) {
+        return runs.stream().mapToInt(count).sum();
+    }
+
     /** If many clients ask at the same time for a free or released key, exactly one of them gets it. */
     @LeaseRule(id = "2.3")
+    @Lane.Busy
     default void r2_3_oneOfManyIsGrantedAReleasedKey(Kit kit) {
         List<KitClient> processes = kit.clients("process", 4);
         for (int contenders : new int[] {2, 8, 32}) {
@@ -300,6 +314,8 @@ interface CoreRules {
 
     /** Three processes increment a number in a file. Only the lease keeps them apart, and no increment is lost. */
     @LeaseRule(id = "2.4")
+    @Lane.Busy
+    @Lane.Early
     default void r2_4_processesLoseNoIncrement(Kit kit, String key) throws IOException {
         String uri = kit.uri();
         Path file = Files.writeString(Files.createTempFile("leasehold-tck-counter", ".txt"), "0");
@@ -321,18 +337,18 @@ interface CoreRules {
 
     /** Random runs with faults pass all checks of the history. They are no proof if nothing happened in them. */
     @LeaseRule(id = "15.1", level = STOCHASTIC)
+    @Lane.Early
     default void r15_1_randomRunsKeepThePromises(Kit kit) {
         int seeds = Integer.getInteger("leasehold.tck.seeds", kit.times(50, 3));
-        int runs = 0;
-        int contended = 0;
-        int takeovers = 0;
-        int stale = 0;
-        while (runs < seeds || (stale == 0 && runs < 10 * seeds)) { // a few runs may show no late write
-            HistorySummary summary = RandomRun.requireNoViolation(kit, kit.seed() + runs++);
-            contended += summary.contended();
-            takeovers += summary.takeovers();
-            stale += summary.staleRefused();
+        List<HistorySummary> summaries = new ArrayList<>(randomRuns(kit, seeds));
+        // a few runs may show no late write
+        while (sum(summaries, HistorySummary::staleRefused) == 0 && summaries.size() < 10 * seeds) {
+            summaries.add(RandomRun.requireNoViolation(kit, kit.seed() + summaries.size()));
         }
+        int runs = summaries.size();
+        int contended = sum(summaries, HistorySummary::contended);
+        int takeovers = sum(summaries, HistorySummary::takeovers);
+        int stale = sum(summaries, HistorySummary::staleRefused);
         assertThat(contended).as("contended acquires in %s runs", runs).isGreaterThanOrEqualTo(runs);
         assertThat(takeovers).as("takeovers in %s runs", runs).isGreaterThanOrEqualTo(runs / 3);
         assertThat(stale).as("stale writes that gates refused in %s runs", runs).isPositive();

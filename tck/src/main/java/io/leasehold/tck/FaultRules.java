@@ -52,6 +52,7 @@ interface FaultRules {
 
     /** A holder keeps its lease if the back end is silent for less than the window. If the silence is longer, the lease is lost by then. */
     @LeaseRule(id = "10.1", side = ENGINE)
+    @Lane.Early
     default void r10_1_aHolderOutlivesASilenceShorterThanItsWindow(Kit kit, KitClient holder, KitClient waiter) {
         List<FlakyProvider> networks = List.of(holder.provider(), waiter.provider());
         requireOutlived(kit, holder, waiter, 0.45, 3, (lease, story) -> {
@@ -74,6 +75,8 @@ interface FaultRules {
 
     /** The same holds if the back end itself stands still. */
     @LeaseRule(id = "10.1", side = ENGINE)
+    @Lane.WholeServer
+    @Lane.Early
     default void r10_1_aHolderOutlivesAPauseOfTheBackEnd(Kit kit, KitClient holder, KitClient waiter) {
         requireOutlived(kit, holder, waiter, 0.3, 1, (lease, story) -> kit.whilePaused(story));
     }
@@ -103,6 +106,7 @@ interface FaultRules {
 
     /** After a restart of the back end, record, term, generation and lease ids are as before, and the clients reconnect. */
     @LeaseRule(id = "10.2", level = OPTIONAL, proves = Capability.SURVIVES_RESTART)
+    @Lane.WholeServer
     default void r10_2_aRestartForgetsNothing(Kit kit) {
         kit.require(Capability.SURVIVES_RESTART);
         requireKept(kit, "a restart", () -> kit.fixture().restartBackend());
@@ -110,6 +114,8 @@ interface FaultRules {
 
     /** The same holds after each of 20 kills of the back end. */
     @LeaseRule(id = "10.2", level = OPTIONAL, proves = Capability.SURVIVES_RESTART)
+    @Lane.WholeServer
+    @Lane.Early
     default void r10_2_aKillForgetsNothing(Kit kit) {
         kit.require(Capability.SURVIVES_RESTART);
         for (int kill = 1; kill <= 20; kill++) {
@@ -143,6 +149,7 @@ interface FaultRules {
 
     /** A holder that is cut off loses its lease at the end of its window. Then a waiter is granted, and the old lease stays lost. */
     @LeaseRule(id = "10.3", side = ENGINE)
+    @Lane.Early
     default void r10_3_aHolderThatIsCutOffIsLostAndStaysLost(Kit kit) {
         for (Fault fault : List.of(Fault.DROP_REQUEST, Fault.DROP_ANSWER)) {
             String key = kit.key("cut-" + fault);
@@ -174,6 +181,7 @@ interface FaultRules {
 
     /** If each heartbeat takes a random time in both directions, holder and waiter never believe at the same time. */
     @LeaseRule(id = "10.4", side = ENGINE)
+    @Lane.Early
     default void r10_4_jitterCausesNoOverlap(Kit kit, String key, KitClient holder, KitClient waiter) {
         for (int round = 0; round < kit.times(30, 2); round++) {
             Lease lease = holder.lease(key);
@@ -437,6 +445,7 @@ interface FaultRules {
 
     /** After a real JVM was stopped by a signal for longer than the window, its first isHeld() is false. */
     @LeaseRule(id = "11.3", side = ENGINE)
+    @Lane.Busy
     default void r11_3_aJvmStoppedByASignalFindsItsLeaseLost(Kit kit, String key) {
         try (OtherProcess holder = OtherProcess.client(kit.uri())) {
             holder.acquire(key, kit.ttl());
@@ -451,6 +460,7 @@ interface FaultRules {
 
     /** If the back end's clock steps by an hour, no lease is taken early. Without CLOCK_FREE_EXPIRY, an early takeover is reported. */
     @LeaseRule(id = "11.4", level = OPTIONAL, proves = Capability.CLOCK_FREE_EXPIRY)
+    @Lane.WholeServer
     default void r11_4_aStepOfTheBackEndsClockIsHarmlessOrReported(Kit kit) {
         for (Duration step : List.of(Duration.ofHours(1), Duration.ofHours(-1))) {
             String key = kit.key("server" + Durations.text(step));

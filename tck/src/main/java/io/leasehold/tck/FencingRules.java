@@ -42,6 +42,7 @@ import java.util.stream.LongStream;
 interface FencingRules {
 
     @LeaseRule(id = "3.1")
+    @Lane.Busy
     default void r3_1_tokensOnlyGrow(Kit kit, String key) {
         List<KitClient> clients = kit.clients("client", 4);
         for (int i = 0; i < kit.times(1_000, 300); i++) {
@@ -74,6 +75,7 @@ interface FencingRules {
     /** Tokens grow across release. Many lock libraries delete the record then, and begin again. */
     @LeaseRule(id = "3.2")
     @ShortRun
+    @Lane.Busy
     default void r3_2_tokensGrowAcrossRelease(Kit kit, String key) {
         List<KitClient> clients = kit.clients("client", 2);
         for (int i = 0; i < 100; i++) {
@@ -91,6 +93,7 @@ interface FencingRules {
 
     /** Tokens grow across expiry, also if the key was not used for 10 ttl. */
     @LeaseRule(id = "3.3")
+    @Lane.Early
     default void r3_3_tokensGrowAcrossExpiry(Kit kit, String key, String abandoned, KitClient first) {
         first.grant(key);
         for (int i = 0; i < kit.times(10, 2); i++) {
@@ -133,6 +136,7 @@ interface FencingRules {
     }
 
     @LeaseRule(id = "3.4", proves = Capability.SURVIVES_RESTART)
+    @Lane.Busy
     default void r3_4_tokensGrowAcrossTheEndOfAnotherProcess(Kit kit, String key, KitClient taker) {
         kit.require(Capability.SURVIVES_RESTART);
         for (int i = 0; i < 2; i++) {
@@ -144,6 +148,8 @@ interface FencingRules {
     }
 
     @LeaseRule(id = "3.4", proves = Capability.SURVIVES_RESTART)
+    @Lane.WholeServer
+    @Lane.Early
     default void r3_4_tokensGrowAcrossRestartOfTheBackEnd(Kit kit) {
         requireGrowthAcross(
                 kit, Capability.SURVIVES_RESTART, () -> kit.fixture().restartBackend());
@@ -151,6 +157,8 @@ interface FencingRules {
 
     @LeaseRule(id = "3.4", proves = Capability.SURVIVES_RESTART)
     @ShortRun
+    @Lane.WholeServer
+    @Lane.Early
     default void r3_4_tokensGrowAcrossAKillOfTheBackEnd(Kit kit) {
         requireGrowthAcross(
                 kit, Capability.SURVIVES_RESTART, () -> kit.fixture().killBackend());
@@ -158,6 +166,7 @@ interface FencingRules {
 
     /** Tokens grow across power loss of the back end: a grant is answered only when it is on the disk. */
     @LeaseRule(id = "3.4", proves = Capability.SURVIVES_POWER_LOSS)
+    @Lane.WholeServer
     default void r3_4_tokensGrowAcrossPowerLoss(Kit kit) {
         requireGrowthAcross(
                 kit, Capability.SURVIVES_POWER_LOSS, () -> kit.fixture().losePower());
@@ -165,6 +174,8 @@ interface FencingRules {
 
     /** Tokens grow across failover, although the new leader may have missed the last grant. */
     @LeaseRule(id = "3.5", level = OPTIONAL, proves = Capability.SURVIVES_FAILOVER)
+    @Lane.WholeServer
+    @Lane.Early
     default void r3_5_tokensGrowAcrossFailover(Kit kit) {
         requireGrowthAcross(
                 kit, Capability.SURVIVES_FAILOVER, () -> kit.fixture().failOver());
@@ -186,6 +197,8 @@ interface FencingRules {
 
     /** After a careless restore of older data, the next grant needs a higher term, or its token is higher. */
     @LeaseRule(id = "3.5", level = OPTIONAL, proves = Capability.SURVIVES_FAILOVER)
+    @Lane.WholeServer
+    @Lane.Early
     default void r3_5_olderDataRepeatsNoToken(Kit kit, String key, KitClient before, KitClient lost) {
         kit.require(Capability.SURVIVES_FAILOVER);
         before.takeOver(key);
@@ -213,6 +226,8 @@ interface FencingRules {
 
     /** Tokens grow across the deletion of a key that no client uses. A key that is held is not deleted. */
     @LeaseRule(id = "3.7", level = OPTIONAL, proves = Capability.FORGETS_KEYS)
+    @Lane.WholeServer
+    @Lane.Early
     default void r3_7_tokensGrowAcrossForgetting(Kit kit, KitClient user, KitClient operator) {
         kit.require(Capability.FORGETS_KEYS);
         String key = kit.key("job/1");
@@ -235,6 +250,7 @@ interface FencingRules {
     /** A client deletes the records of its short-lived keys by itself, at the latest when it closes. A key that another client has taken since stays. */
     @LeaseRule(id = "3.7", level = OPTIONAL, proves = Capability.FORGETS_KEYS)
     @ShortRun
+    @Lane.WholeServer
     default void r3_7_shortLivedKeysGoAndTheirTokensGrow(Kit kit, KitClient user, KitClient other) {
         kit.require(Capability.FORGETS_KEYS);
         String key = kit.key("order/1");

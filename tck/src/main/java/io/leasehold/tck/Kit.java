@@ -20,16 +20,21 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
@@ -40,9 +45,17 @@ import org.opentest4j.TestAbortedException;
  */
 final class Kit implements AutoCloseable {
 
+    /** How many runs of one test overlap at the most. */
+    private static final int PARALLEL_RUNS = 3;
+
+    private final long began = LeaseClock.system().nanoTime();
     private final OpenResources before = OpenResources.now(KitTime.real());
     private final LeaseProviderFixture fixture;
     private final Parts parts;
+
+    /** Null unless other tests may run beside this one. */
+    private @Nullable Supplier<LeaseProviderFixture> parallelFixtures;
+
     private KitTime time;
     private final long seed = Optional.ofNullable(Long.getLong("leasehold.tck.seed"))
             .orElseGet(() -> ThreadLocalRandom.current().nextLong());
@@ -123,6 +136,47 @@ final class Kit implements AutoCloseable {
         this.time = fixture.time();
         this.prefix = fixture.keyPrefix();
         this.history = HistoryRecorder.inMemory("tck", time.clock());
+    }
+
+    /** Opens the kit of a test that has others beside it. {@link ParallelRun} counts the threads for them all. */
+    static Kit inParallel(Supplier<LeaseProviderFixture> fixtures, Parts parts) {
+        Kit kit = new Kit(fixtures.get(), parts);
+        kit.parallelFixtures = fixtures;
+        return kit;
+    }
+
+    /**
+     * Makes runs that are independent of each other, and returns their results. Each gets a kit and its number. If tests run in parallel,
+     * so do the runs, on further kits.
+     */
+    <T> List<T> runAll(int count, BiFunction<Kit, Integer, T> run) {
+        Supplier<LeaseProviderFixture> fixtures = parallelFixtures;
+        if (fixtures == null || count < 2) {
+            return IntStream.range(0, count).mapToObj(i -> run.apply(this, i)).toList();
+        }
+        Queue<Integer> numbers =
+                new ConcurrentLinkedQueue<>(IntStream.range(0, count).boxed().toList());
+        Queue<T> results = new ConcurrentLinkedQueue<>();
+        Runnable worker = () -> {
+            try (Kit own = inParallel(fixtures, parts)) {
+                for (Integer number = numbers.poll(); number != null; number = numbers.poll()) {
+                    results.add(run.apply(own, number));
+                }
+            } finally {
+                numbers.clear(); // after a failure, the other workers begin no further run
+            }
+        };
+        ConcurrentStart.runToTheEnd(Collections.nCopies(Math.min(count, PARALLEL_RUNS), worker));
+        return List.copyOf(results);
+    }
+
+    /** How long the test has taken, in real time. */
+    Duration age() {
+        return Duration.ofNanos(LeaseClock.system().nanoTime() - began);
+    }
+
+    boolean hasUsedStores() {
+        return !stores.isEmpty();
     }
 
     LeaseProviderFixture fixture() {
@@ -345,7 +399,7 @@ final class Kit implements AutoCloseable {
         stores.forEach(store -> steps.add(store::close));
         steps.add(fixture::close);
         steps.add(this::checkTimers);
-        if (stores.isEmpty()) { // else rule S12 alone says what a store leaves behind
+        if (parallelFixtures == null && !hasUsedStores()) { // rule S12 alone says what a store leaves behind
             steps.add(this::checkThreads);
         }
         steps.add(history::close);

@@ -53,6 +53,7 @@ interface LeakRules {
 
     /** A closed client leaves no thread, timer, socket, file handle or watch. */
     @LeaseRule(id = "12.1")
+    @Lane.WholeJvm
     default void r12_1_closeLeavesNothingOpen(Kit kit) {
         useEverything(kit, "first");
         OpenResources before = OpenResources.now(kit.time());
@@ -65,6 +66,7 @@ interface LeakRules {
     /** A closed client leaves no session and no subscription in the back end. */
     @LeaseRule(id = "12.1")
     @ShortRun
+    @Lane.WholeServer
     default void r12_1_nothingIsLeftInTheBackEnd(Kit kit) {
         int before = kit.fixture().leftBehind();
         useEverything(kit, "only");
@@ -76,6 +78,7 @@ interface LeakRules {
 
     /** 2,000 cycles of acquire, wait, cancel and release leave no more open than the first quarter of them. */
     @LeaseRule(id = "12.2", side = ENGINE)
+    @Lane.WholeJvm
     default void r12_2_cyclesDoNotGrow(Kit kit, KitClient client, KitClient other) {
         int cycles = kit.times(2_000, 400);
         OpenResources early = OpenResources.now(kit.time());
@@ -105,6 +108,7 @@ interface LeakRules {
 
     /** While the back end cannot be reached, a client sends few requests and needs less than 5 % of a core. */
     @LeaseRule(id = "12.2", side = ENGINE)
+    @Lane.WholeJvm
     default void r12_2_anUnreachableBackEndCostsLittle(Kit kit, String key, KitClient client, KitClient other) {
         Lease lease = client.lease(kit.key("held"));
         Lease others = other.lease(key);
@@ -136,6 +140,7 @@ interface LeakRules {
 
     /** A client that cannot be opened, because the provider lacks a capability, leaves nothing open. */
     @LeaseRule(id = "12.3", side = ENGINE)
+    @Lane.WholeJvm
     default void r12_3_aFailedConstructionLeaksNothing(Kit kit, KitClient client) {
         Capability missing = Stream.of(Capability.values())
                 .filter(capability -> !kit.declares(capability))
@@ -181,7 +186,7 @@ interface LeakRules {
                 Kit.<RuntimeException>throwAsIs(e);
             }
         });
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(leases::close);
+        CompletableFuture<Void> closed = ConcurrentStart.runAsync(leases::close);
         // the 2 ttl count from the release, however late the closing thread starts
         KitTime.real().passUntil(kit.timeout(), () -> closed.isDone() || client.requests(Verb.RELEASE) > 0);
         int steps = 40;
@@ -198,6 +203,7 @@ interface LeakRules {
 
     /** If the application drops a lease without releasing it, the lease expires, and the loss is reported. */
     @LeaseRule(id = "12.3", side = ENGINE)
+    @Lane.WholeJvm
     default void r12_3_aForgottenLeaseExpires(Kit kit, String key, KitClient forgetful, KitClient other) {
         leaseAndForget(forgetful, key);
         boolean freed = false;

@@ -1,5 +1,7 @@
 package io.leasehold.tck;
 
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>All tests have the JUnit tag {@code tck}. The tag {@code tck-short} selects a short run: the rules for stores, and
  * tests of leases that wait for few ttls.
+ *
+ * <p>The tests run one at a time. {@link ParallelLeaseProviderTck} runs them in parallel, which takes a fraction of the time.
  */
 @ExtendWith(TckExtension.class)
 @TestMethodOrder(TckExtension.StoreFirst.class)
@@ -47,6 +51,10 @@ public abstract class LeaseProviderTck
     /** What the tests work with; a new one for each test. */
     Kit kit;
 
+    /** Set if other tests may run beside this one: makes its fixtures. */
+    @Nullable
+    Supplier<LeaseProviderFixture> parallelFixtures;
+
     /** For subclasses. */
     protected LeaseProviderTck() {}
 
@@ -55,7 +63,7 @@ public abstract class LeaseProviderTck
 
     @BeforeEach
     final void openKit() {
-        kit = new Kit(newFixture(), parts());
+        kit = parallelFixtures == null ? new Kit(newFixture(), parts()) : Kit.inParallel(parallelFixtures, parts());
     }
 
     @AfterEach

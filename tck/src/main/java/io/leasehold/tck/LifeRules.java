@@ -250,6 +250,7 @@ interface LifeRules {
 
     /** If a heartbeat fails, or its answer is lost, the holder loses nothing: the next heartbeat succeeds. */
     @LeaseRule(id = "6.2", side = ENGINE)
+    @Lane.Early
     default void r6_2_oneHeartbeatWithoutAnswerLosesNothing(Kit kit) {
         for (Fault fault : List.of(Fault.REFUSE, Fault.DROP_REQUEST, Fault.DROP_ANSWER)) {
             KitClient client = kit.client("holder-" + fault);

@@ -2,9 +2,13 @@ package io.leasehold.tck;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What this process has open at one moment.
@@ -35,13 +39,34 @@ record OpenResources(Set<Thread> threads, int files, int timers) {
             "Timer-junit");
 
     static OpenResources now(KitTime time) {
-        Set<Thread> threads = Thread.getAllStackTraces().keySet().stream()
+        Set<Thread> threads = allThreads()
                 .filter(Thread::isAlive)
+                .filter(thread -> !runsTests(thread))
                 .filter(thread -> !thread.getClass().getName().equals(CARRIER))
                 .filter(thread -> NOT_OURS.stream().noneMatch(thread.getName()::startsWith))
                 .collect(Collectors.toSet());
         String[] files = DESCRIPTORS.toFile().list();
         return new OpenResources(threads, files == null ? 0 : files.length, time.pendingTimers());
+    }
+
+    /** Asks for no stack traces, because the JVM stops all threads for them. */
+    private static Stream<Thread> allThreads() {
+        ThreadGroup root = Thread.currentThread().getThreadGroup();
+        while (root.getParent() != null) {
+            root = root.getParent();
+        }
+        for (int room = root.activeCount() + 16; ; room *= 2) {
+            Thread[] threads = new Thread[room];
+            int count = root.enumerate(threads);
+            if (count < room) {
+                return Arrays.stream(threads, 0, count);
+            }
+        }
+    }
+
+    /** With parallel execution, JUnit's pool grows while a test blocks. The caller is one of its threads. */
+    private static boolean runsTests(Thread thread) {
+        return thread instanceof ForkJoinWorkerThread worker && worker.getPool().equals(ForkJoinTask.getPool());
     }
 
     /** The names of threads that were not there at this moment, and that do not end in time. */

@@ -42,6 +42,7 @@ final class OtherProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-XX:SoftRefLRUPolicyMSPerMB=0", // what only caches hold counts as garbage, for Redeployment
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",

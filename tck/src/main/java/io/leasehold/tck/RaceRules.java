@@ -65,6 +65,7 @@ interface RaceRules {
 
     /** The same race by two threads. */
     @LeaseRule(id = "8.1")
+    @Lane.Busy
     default void r8_1_concurrentReleaseAndHeartbeatEndReleased(Kit kit, String key, KitClient holder) {
         for (int round = 0; round < kit.times(100, 30); round++) {
             LeaseGuard guard = holder.grant(key);
@@ -87,6 +88,7 @@ interface RaceRules {
 
     /** A heartbeat that came in time wins, although the contender has waited for a whole ttl. */
     @LeaseRule(id = "8.2")
+    @Lane.Early
     default void r8_2_aHeartbeatInTimePreventsTheTakeover(Kit kit, String key, KitClient holder, KitClient other) {
         LeaseGuard guard = holder.grant(key);
         for (int i = 0; i < 4; i++) {
@@ -102,6 +104,7 @@ interface RaceRules {
 
     /** If a takeover and a heartbeat arrive at the same moment, there are never two winners. */
     @LeaseRule(id = "8.2")
+    @Lane.Early
     default void r8_2_concurrentTakeoverAndHeartbeatHaveOneWinner(
             Kit kit, String key, KitClient holder, KitClient other) {
         for (int round = 0; round < kit.times(60, 3); round++) {
@@ -174,7 +177,7 @@ interface RaceRules {
                         .isInstanceOf(IllegalStateException.class),
                 () -> Kit.unchecked(() -> {
                     underWay.await();
-                    CompletableFuture<Void> closing = CompletableFuture.runAsync(leaver.leases()::close);
+                    CompletableFuture<Void> closing = ConcurrentStart.runAsync(leaver.leases()::close);
                     assertTrue(KitTime.real().passUntil(Duration.ofSeconds(30), leaver.leases()::isClosed));
                     closed.countDown();
                     return closing.get();
@@ -184,6 +187,7 @@ interface RaceRules {
 
     /** Threads of one client hold a key one after the other: a lease belongs to an object, not to a thread. */
     @LeaseRule(id = "8.4", side = ENGINE)
+    @Lane.Busy
     default void r8_4_manyThreadsOfOneClientHoldOneAfterAnother(Kit kit, String key, KitClient client) {
         AtomicInteger holders = new AtomicInteger();
         AtomicInteger grants = new AtomicInteger();
@@ -205,6 +209,7 @@ interface RaceRules {
     }
 
     @LeaseRule(id = "8.4", side = ENGINE)
+    @Lane.Busy
     default void r8_4_aLeaseEndsOnceForAllThreads(Kit kit, KitClient client) {
         for (int round = 0; round < kit.times(100, 30); round++) {
             Lease lease = client.lease(kit.key("ended-" + round));
@@ -239,6 +244,7 @@ interface RaceRules {
 
     /** After each release, the waiter is granted within the declared bound. */
     @LeaseRule(id = "9.1")
+    @Lane.Early
     default void r9_1_aReleaseWakesTheWaiter(Kit kit, String key) {
         List<KitClient> clients = kit.clients("client", 2);
         Lease lease = clients.get(0).lease(key);
@@ -293,12 +299,14 @@ interface RaceRules {
 
     /** If the holder's process is killed, the waiter is granted within ttl + bound. */
     @LeaseRule(id = "9.2")
+    @Lane.Busy
     default void r9_2_aKilledHolderIsSucceeded(Kit kit, String key, KitClient waiter) {
         requireSucceeded(kit, key, waiter, kit.ttl(), kit.takeoverLimit());
     }
 
     /** If the holder's process is killed, the waiter does not wait for the end of a long ttl. */
     @LeaseRule(id = "9.2", proves = Capability.INSTANT_TAKEOVER)
+    @Lane.Busy
     default void r9_2_aKilledHolderIsSucceededAtOnceIfDeclared(Kit kit, String gone, KitClient waiter) {
         kit.require(Capability.INSTANT_TAKEOVER);
         requireSucceeded(kit, gone, waiter, kit.ttl(100), kit.takeoverBound());
@@ -468,6 +476,7 @@ interface RaceRules {
 
     /** Of four processes that wait again as soon as they have had the lease, none starves. */
     @LeaseRule(id = "9.5", side = ENGINE)
+    @Lane.Busy
     default void r9_5_nobodyStarves(Kit kit, String key) {
         Map<KitClient, Integer> grants = new LinkedHashMap<>();
         Map<KitClient, CompletableFuture<Lease>> waits = new LinkedHashMap<>();

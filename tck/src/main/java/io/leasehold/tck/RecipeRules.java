@@ -66,6 +66,7 @@ interface RecipeRules {
 
     /** Groups note their size in such records. */
     @LeaseRule(id = "16.2")
+    @Lane.WholeServer
     default void r16_2_aRecordWithARaisedTermStays(Kit kit, KitClient user, KitClient raiser, KitClient reader) {
         String granted = kit.key("raised/by-a-grant");
         String refused = kit.key("raised/by-a-refusal");
@@ -324,6 +325,7 @@ interface RecipeRules {
     }
 
     @LeaseRule(id = "16.7", side = ENGINE)
+    @Lane.Early
     default void r16_7_partitionsFollowTheLivingWorkers(
             Kit kit, String name, KitClient stays, KitClient dead, KitClient leaves) throws InterruptedException {
         PartitionOwners owners = new PartitionOwners(kit, name, 6);

@@ -130,6 +130,7 @@ interface StoreRules {
 
     /** No write that is reported as applied is missing. Some stores say so falsely once in hundreds of races. */
     @LeaseRule(id = "S3", side = STORE)
+    @Lane.Early
     default void s3_noSuccessIsFalse(Kit kit, String key) {
         List<KitStore> stores = List.of(kit.store(), kit.store());
         stores.get(0).write(Version.ABSENT, numbered(key, 0));
@@ -190,6 +191,7 @@ interface StoreRules {
 
     /** No record expires by a setting of the server either, free or held. Longer limits cannot be seen in a test. */
     @LeaseRule(id = "S5", side = STORE)
+    @Lane.Early
     default void s5_noKindOfRecordExpires(Kit kit) {
         KitStore store = kit.store();
         LeaseRecord held = full(store, kit.key("held")).toBuilder()
@@ -376,6 +378,7 @@ interface StoreRules {
     /** If the server does not answer, a call ends at its timeout, and the store does not claim that nothing changed. */
     @LeaseRule(id = "S11", side = STORE)
     @ShortRun
+    @Lane.WholeServer
     default void s11_withoutAnAnswerAWriteIsInDoubt(Kit kit, String key) throws Exception {
         KitStore store = kit.store();
         Version version = store.write(Version.ABSENT, numbered(key, 1));
@@ -419,6 +422,7 @@ interface StoreRules {
     /** A closed store leaves no thread, socket or file open. */
     @LeaseRule(id = "S12", side = STORE)
     @ShortRun
+    @Lane.WholeJvm
     default void s12_aClosedStoreLeavesNothing(Kit kit) {
         useAndClose(kit); // a driver may keep what it shares among all clients of a JVM
         OpenResources before = OpenResources.now(KitTime.real());
@@ -477,6 +481,7 @@ interface StoreRules {
     /** A key is created only while it has no record and the record of the cleanup has the expected version. Else a forgotten key could get a lower token. */
     @LeaseRule(id = "S14", level = OPTIONAL, side = STORE)
     @ShortRun
+    @Lane.WholeServer
     default void s14_aKeyIsCreatedOnlyOnThePresentRecordOfTheCleanup(Kit kit, String key) {
         KitStore store = kit.store();
         if (!store.canCreate(key)) {

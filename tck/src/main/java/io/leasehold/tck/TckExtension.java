@@ -40,9 +40,20 @@ final class TckExtension
         }
     }
 
-    /** Skips the rules of leases over a store that breaks its rules, because their failures would mislead. */
+    /** Waits for the test's turn. Skips the rules of leases over a store that breaks its rules, because their failures would mislead. */
     @Override
-    public void beforeEach(ExtensionContext context) {
+    public void beforeEach(ExtensionContext context) throws InterruptedException {
+        if (context.getRequiredTestInstance() instanceof ParallelLeaseProviderTck tck
+                && context.getConfigurationParameter(ParallelRun.ENABLED, Boolean::parseBoolean)
+                        .orElse(false)) {
+            TckReport report = report(context);
+            parallelRuns(context)
+                    .getOrComputeIfAbsent(
+                            context.getRequiredTestClass(),
+                            type -> new ParallelRun(new Lanes(tck.maxParallelTests()), report),
+                            ParallelRun.class)
+                    .begin(context, tck);
+        }
         List<String> broken = report(context).brokenStoreRules();
         if (!broken.isEmpty()
                 && rule(context).filter(rule -> rule.side() == Side.STORE).isEmpty()) {
@@ -68,6 +79,7 @@ final class TckExtension
     public void afterEach(ExtensionContext context) {
         Kit kit = ((LeaseProviderTck) context.getRequiredTestInstance()).kit;
         if (kit != null) { // a test that was skipped has none
+            parallelRun(context).ifPresent(run -> run.closed(kit));
             report(context).tested(name(context), kit);
         }
     }
@@ -75,6 +87,7 @@ final class TckExtension
     @Override
     public void testSuccessful(ExtensionContext context) {
         add(context, Outcome.PASSED, "");
+        end(context);
     }
 
     @Override
@@ -84,6 +97,11 @@ final class TckExtension
 
     @Override
     public void testAborted(ExtensionContext context, Throwable cause) {
+        addAborted(context, cause);
+        end(context);
+    }
+
+    private static void addAborted(ExtensionContext context, Throwable cause) {
         add(context, cause instanceof Kit.NotDeclared ? Outcome.NOT_DECLARED : Outcome.UNTESTED, message(cause));
     }
 
@@ -96,12 +114,18 @@ final class TckExtension
             Stream.of(cause.getSuppressed())
                     .filter(TestAbortedException.class::isInstance)
                     .findFirst()
-                    .ifPresentOrElse(aborted -> testAborted(context, aborted), () -> testSuccessful(context));
+                    .ifPresentOrElse(aborted -> addAborted(context, aborted), () -> add(context, Outcome.PASSED, ""));
         }
         Stream.concat(Stream.of(cause), Stream.of(cause.getSuppressed()))
                 .filter(Kit.Violation.class::isInstance)
                 .map(Kit.Violation.class::cast)
                 .forEach(found -> report(context).violated(found.rule(), name(context), message(found)));
+        end(context);
+    }
+
+    /** Must follow the test's entry in the report: the next test reads there whether the store is broken. */
+    private static void end(ExtensionContext context) {
+        parallelRun(context).ifPresent(run -> run.end(context));
     }
 
     @Override
@@ -114,6 +138,7 @@ final class TckExtension
         }
         report.writeTo(Path.of(
                 context.getConfigurationParameter("leasehold.tck.directory").orElse("target/tck")));
+        parallelRun(context).ifPresent(ParallelRun::requireNoLeak);
         ExpectedResults expected =
                 new ExpectedResults(context.getRequiredTestClass(), context::getConfigurationParameter);
         expected.checkUntested(report);
@@ -129,6 +154,14 @@ final class TckExtension
         return context.getRoot()
                 .getStore(Namespace.create(TckExtension.class))
                 .getOrComputeIfAbsent(type, made -> new TckReport(type.getName()), TckReport.class);
+    }
+
+    private static Optional<ParallelRun> parallelRun(ExtensionContext context) {
+        return Optional.ofNullable(parallelRuns(context).get(context.getRequiredTestClass(), ParallelRun.class));
+    }
+
+    private static ExtensionContext.Store parallelRuns(ExtensionContext context) {
+        return context.getRoot().getStore(Namespace.create(ParallelRun.class));
     }
 
     private static Optional<LeaseRule> rule(ExtensionContext context) {

@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Capability;
+import io.leasehold.LeaseClock;
 import io.leasehold.ProviderTraits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -28,6 +30,9 @@ public final class TckReport {
     private final Map<String, Rule> rules = new TreeMap<>(Comparator.comparing(TckReport::sortable));
     private final Map<Capability, List<Test>> proofs = new EnumMap<>(Capability.class);
     private final Map<String, Long> seeds = new TreeMap<>();
+    private final Map<String, Duration> durations = new TreeMap<>();
+    private final long began = LeaseClock.system().nanoTime();
+    private Duration took = Duration.ZERO;
     private String provider = "unknown";
     private @Nullable ProviderTraits traits;
 
@@ -103,6 +108,8 @@ public final class TckReport {
 
     synchronized void tested(String test, Kit kit) {
         provider = kit.fixture().name();
+        durations.put(test, kit.age());
+        took = Duration.ofNanos(LeaseClock.system().nanoTime() - began);
         kit.usedSeed().ifPresent(seed -> seeds.put(test, seed));
         kit.knownTraits().ifPresent(known -> traits = known);
     }
@@ -166,6 +173,7 @@ public final class TckReport {
     public synchronized String text() {
         List<String> lines = new ArrayList<>(List.of("Leasehold TCK: " + provider, name));
         environment().forEach((what, value) -> lines.add(what + " " + value));
+        lines.add("took " + took.toSeconds() + " s");
         seeds.forEach((test, seed) -> lines.add("seed of " + test + ": " + seed));
         lines.add("");
         for (Rule rule : rules()) {
@@ -197,6 +205,9 @@ public final class TckReport {
         ObjectNode tree = mapper.createObjectNode().put("provider", provider).put("test", name);
         tree.set("environment", mapper.valueToTree(environment()));
         tree.set("seeds", mapper.valueToTree(seeds));
+        tree.put("millis", took.toMillis());
+        ObjectNode millisOfTests = tree.putObject("millisOfTests");
+        durations.forEach((test, duration) -> millisOfTests.put(test, duration.toMillis()));
         tree.set("capabilities", mapper.valueToTree(capabilities()));
         ArrayNode all = tree.putArray("rules");
         for (Rule rule : rules.values()) {

@@ -23,6 +23,7 @@ class RaftClusterFixture implements LeaseProviderFixture {
     private final Cluster cluster;
     private final Function<RaftMember, MemberProcess.Place> places;
     private Cluster.Node copied;
+    private boolean isClockStepped;
 
     /**
      * A fixture on a group that runs.
@@ -127,6 +128,7 @@ class RaftClusterFixture implements LeaseProviderFixture {
 
     @Override
     public void stepBackendClock(Duration step) {
+        isClockStepped = true;
         cluster.nodes().forEach(node -> write(clockStep(node), Long.toString(step.toMillis())));
     }
 
@@ -157,7 +159,9 @@ class RaftClusterFixture implements LeaseProviderFixture {
 
     @Override
     public void close() {
-        cluster.nodes().forEach(node -> write(clockStep(node), "0"));
+        if (isClockStepped) {
+            stepBackendClock(Duration.ZERO);
+        }
         cluster.restoreAll();
     }
 }

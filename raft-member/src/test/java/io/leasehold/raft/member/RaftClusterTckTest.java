@@ -1,7 +1,7 @@
 package io.leasehold.raft.member;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -9,9 +9,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The kit on three members. Takes a quarter of an hour. */
+/** The kit on three members. */
 @Tag("slow")
-class RaftClusterTckTest extends LeaseProviderTck {
+class RaftClusterTckTest extends ParallelLeaseProviderTck {
 
     @TempDir
     private static Path directory;

@@ -1,14 +1,15 @@
 package io.leasehold.raft.member;
 
 import io.leasehold.tck.LeaseProviderFixture;
-import io.leasehold.tck.LeaseProviderTck;
+import io.leasehold.tck.ParallelLeaseProviderTck;
 import java.nio.file.Path;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The kit on one member, a process of its own with a real disk. */
-class RaftTckTest extends LeaseProviderTck {
+class RaftTckTest extends ParallelLeaseProviderTck {
 
     private static RaftFixture.Server server;
 
@@ -25,5 +26,11 @@ class RaftTckTest extends LeaseProviderTck {
     @Override
     protected LeaseProviderFixture newFixture() {
         return new RaftFixture(server);
+    }
+
+    /** They slow down the proxy, which all tests share. */
+    @Override
+    protected boolean mustRunAlone(String rule) {
+        return Set.of("6.4", "10.4", "10.8").contains(rule);
     }
 }
