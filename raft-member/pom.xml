@@ -18,6 +18,8 @@
     <module.name>io.leasehold.raft.member</module.name>
     <brings>org.apache.ratis</brings>
     <test.parallel>true</test.parallel>
+    <!-- Members mostly wait for elections, and the command's tests wait for this module. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

@@ -20,6 +20,7 @@ build_release() {
 programs_of() {
   case $1 in
   build | simulation | capacity | provider-local | provider-zookeeper | provider-dynamodb) ;;
+  soak) echo gcc kill ;;
   scripts) echo shellcheck ;;
   upgrade) echo redis-server ;;
   provider-etcd) [ -n "${LEASEHOLD_ETCD_URI:-}" ] || echo etcd kill ;;

@@ -39,6 +39,7 @@ cells_of() {
     function listed(rules) { return rules == "" ? "none" : substr(rules, 3) }
     sub(/^Leasehold TCK: /, "") { server = $0; next }
     sub(/^commit /, "") { commit = $0; next }
+    /^took [0-9]+ s$/ { seconds = $2; next }
     /^[SH]?[0-9]/ { count[$4]++; rules[$4] = rules[$4] ", " $1 }
-    END { printf "%s | %s | %d | %s | %s |\n", server, commit, count["passed"], listed(rules["failed"]), listed(rules["untested"]) }' "$1"
+    END { printf "%s | %s | %d:%02d | %d | %s | %s |\n", server, commit, seconds / 60, seconds % 60, count["passed"], listed(rules["failed"]), listed(rules["untested"]) }' "$1"
 }

@@ -3,15 +3,22 @@
 
 logs=${root:?}/target/verify
 maven_options=(-B -ntp)
+resume=false
 
 run_steps() {
-  local step started status failed=() table='' files=()
+  local step state started status failed=() table='' files=()
   mkdir -p "$logs"
   trap 'exit 130' INT TERM
   for step; do
+    files+=("$logs/$step.log")
+    state=$(fingerprint)
+    if "$resume" && has_passed "$step" "$state"; then
+      table+=$(printf '%-20s %-6s in an earlier run' "$step" ok)$'\n'
+      continue
+    fi
     echo "verify: $step"
     started=$SECONDS
-    files+=("$logs/$step.log")
+    forget_step "$step"
     rm -f "$logs/$step.failures"
     # Not in a condition: there, bash would ignore set -e for the whole step.
     set +e
@@ -21,7 +28,7 @@ run_steps() {
     ) 2>&1 | tee "$logs/$step.log"
     status=$?
     set -e
-    [ "$status" = 0 ] || failed+=("$step")
+    if [ "$status" = 0 ]; then remember_step "$step" "$state"; else failed+=("$step"); fi
     table+=$(row "$step" "$status" $((SECONDS - started)))$'\n'
   done
 

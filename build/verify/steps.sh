@@ -3,6 +3,9 @@
 
 providers=(local etcd zookeeper dynamodb s3 kubernetes redis jdbc raft)
 
+# The long tests mostly wait, so two classes of a module run at once. Each has a JVM of its own, because some count its threads.
+side_by_side=-DforkCount=2
+
 step_build() {
   maven_to_the_end verify
 }
@@ -34,7 +37,7 @@ step_provider() {
   is_root || excluded+=,root
 
   rm -rf "$module/target/tck"
-  maven_test -pl "$module" -am "-Dtest=io/leasehold/$1/**/$classes" "-DexcludedGroups=$excluded" \
+  maven_test -pl "$module" -am "$side_by_side" "-Dtest=io/leasehold/$1/**/$classes" "-DexcludedGroups=$excluded" \
     "-Dleasehold.tck.commit=$(tested_commit)" || status=$?
   record_results "$module/target/tck"
   if [ "$1" = raft ] && ! is_root; then
@@ -45,11 +48,15 @@ step_provider() {
 
 # Those of the providers and of the simulation run in their steps.
 step_slow() {
-  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]}")" -Dgroups=slow -DexcludedGroups=upgrade
+  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]}")" -Dgroups=slow -DexcludedGroups=upgrade "$side_by_side"
 }
 
 step_simulation() {
   maven_test -pl tests/core -am -Dtest=SimulationTest,RecipeSimulationTest -DexcludedGroups=upgrade -Dleasehold.seeds=5000 -Dtest.timeout=60m
+}
+
+step_soak() {
+  maven_test -pl raft-member -am '-Dtest=RaftDisasterTest#noToken*' -Dleasehold.rounds=200
 }
 
 step_capacity() {

@@ -13,6 +13,7 @@ import java.util.Optional;
 class ServerFixture extends SqlFixture implements ServerProcessFixture {
 
     private final SqlServer server;
+    private final String name;
     private final FaultProxy proxy;
 
     ServerFixture(SqlServer server) {
@@ -22,6 +23,7 @@ class ServerFixture extends SqlFixture implements ServerProcessFixture {
     /** Clients reach the server on that port. */
     ServerFixture(SqlServer server, int port) {
         this.server = server;
+        this.name = server.run("select version()").replaceAll("^(\\S+ \\S+).*", "$1");
         this.proxy = proxyTo(port);
     }
 
@@ -52,7 +54,7 @@ class ServerFixture extends SqlFixture implements ServerProcessFixture {
 
     @Override
     public String name() {
-        return run("select version()").replaceAll("^(\\S+ \\S+).*", "$1");
+        return name;
     }
 
     /** The server's clock goes on while a test opens its clients. */

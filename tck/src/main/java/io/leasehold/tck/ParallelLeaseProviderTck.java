@@ -49,4 +49,9 @@ public abstract class ParallelLeaseProviderTck extends LeaseProviderTck {
     protected boolean mustRunAlone(String rule) {
         return false;
     }
+
+    /** The TCK's own tests replace the measure of the load. */
+    Lanes newLanes() {
+        return new Lanes(maxParallelTests());
+    }
 }

@@ -50,7 +50,7 @@ final class TckExtension
             parallelRuns(context)
                     .getOrComputeIfAbsent(
                             context.getRequiredTestClass(),
-                            type -> new ParallelRun(new Lanes(tck.maxParallelTests()), report),
+                            type -> new ParallelRun(tck.newLanes(), report),
                             ParallelRun.class)
                     .begin(context, tck);
         }

@@ -7,6 +7,7 @@ import io.leasehold.history.HistoryChecker;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -34,6 +35,13 @@ class BrokenProvidersTest {
     @MethodSource("mutants")
     void isCaughtByTheRuleThatItBreaks(Mutant mutant) {
         Trial.of(mutant, mutant.expected().rules()).requireCaught(mutant);
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void isCaughtByTestsThatRunInParallel(Mutant mutant) {
+        Trial.of(ParallelBrokenTck.class, mutant, mutant.expected().rules()).requireCaught(mutant);
     }
 
     static List<Mutant> shownByRandomRuns() {

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.testkit.engine.EngineExecutionResults;
 import org.junit.platform.testkit.engine.EngineTestKit;
 import org.junit.platform.testkit.engine.Event;
 
@@ -27,25 +28,30 @@ record Trial(Map<String, List<String>> messages) {
 
     /** Runs the tests of some rules. */
     static Trial of(Broken subject, Set<String> rules) {
+        return of(BrokenTck.class, subject, rules);
+    }
+
+    static Trial of(Class<? extends LeaseProviderTck> kit, Broken subject, Set<String> rules) {
         BrokenTck.trial = new BrokenTck.Trial(subject, HistoryChecker.standard());
         return of(
-                BrokenTck.class,
+                kit,
                 SpecTest.tests().stream()
                         .filter(test -> rules.contains(SpecTest.rule(test).id())));
     }
 
     static Trial of(Class<? extends LeaseProviderTck> kit, Stream<Method> tests) {
         Map<String, List<String>> messages = new TreeMap<>();
-        EngineTestKit.engine("junit-jupiter")
+        execute(kit, tests).allEvents().failed().stream().forEach(event -> add(event, messages));
+        return new Trial(messages);
+    }
+
+    static EngineExecutionResults execute(Class<? extends LeaseProviderTck> kit, Stream<Method> tests) {
+        return EngineTestKit.engine("junit-jupiter")
                 .selectors(tests.map(test -> selectMethod(kit, test)).toArray(DiscoverySelector[]::new))
                 .configurationParameter("leasehold.tck.directory", "target/tck-broken")
                 .configurationParameter(ExpectedResults.DIRECTORY, "target/no-table")
-                .execute()
-                .testEvents()
-                .failed()
-                .stream()
-                .forEach(event -> add(event, messages));
-        return new Trial(messages);
+                .configurationParameter(ParallelRun.ENABLED, "" + ParallelLeaseProviderTck.class.isAssignableFrom(kit))
+                .execute();
     }
 
     private static void add(Event event, Map<String, List<String>> messages) {

@@ -178,9 +178,11 @@ class MemberMetricsTest {
                     .map(name -> name.group())
                     .distinct()
                     .toList();
+            // A scrape that takes longer than its interval makes all series stale for a query of the present.
             assertThat(named)
                     .hasSizeGreaterThan(8)
-                    .allSatisfy(name -> assertThat(promtool("", "query", "instant", "http://" + address, name))
+                    .allSatisfy(name -> assertThat(promtool(
+                                    "", "query", "instant", "http://" + address, "last_over_time(" + name + "[1h])"))
                             .contains(name));
         }
     }

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 class RaftDisasterTest {
 
     private static final String TORN = "logs that lost unsynced bytes";
-    private static final int ROUNDS = Integer.getInteger("leasehold.rounds", 200);
+
+    /** The first ten seeds have each fault. {@code ./verify release soak} plays 200. */
+    private static final int ROUNDS = Integer.getInteger("leasehold.rounds", 10);
+
     private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
 
     private final Map<String, Integer> seen = new TreeMap<>();
