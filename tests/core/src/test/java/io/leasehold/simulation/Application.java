@@ -3,6 +3,7 @@ package io.leasehold.simulation;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseSpec;
 import java.util.Map;
 import java.util.Optional;
@@ -158,7 +159,7 @@ final class Application {
             Optional<HolderId> successor =
                     world.progress.hasReachedLimit(lease) ? Optional.empty() : world.takeSuccessor();
             if (successor.isPresent()) {
-                lease.handOver(successor.get());
+                handOver(lease, successor.get());
             } else {
                 lease.release();
             }
@@ -167,6 +168,16 @@ final class Application {
             lease.close();
         }
         again(holder);
+    }
+
+    private void handOver(Lease lease, HolderId successor) throws InterruptedException {
+        try {
+            lease.handOver(successor);
+            world.progress.handedOver(lease);
+        } catch (LeaseLostException e) {
+            world.progress.handOverRefused(lease, e);
+            lease.close();
+        }
     }
 
     private void again(Node last) {

@@ -10,6 +10,7 @@ import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.LossReason;
 import io.leasehold.spi.LeaseRules;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,6 +35,7 @@ final class Progress {
     private final Map<LeaseId, Node> askers = new HashMap<>();
     private final Set<LeaseId> lost = new HashSet<>();
     private final Set<LeaseId> heldTooLong = new HashSet<>();
+    private final Map<LeaseId, LossReason> reportedLosses = new HashMap<>();
 
     private Lease inUse;
     private LeaseId lastGranted;
@@ -125,10 +127,24 @@ final class Progress {
         boolean isDocumented = error instanceof LeaseUnavailableException
                 || error instanceof LeaseOutcomeUnknownException
                 || error instanceof LeaseFencedException
-                || error instanceof LeaseLostException
                 || error instanceof CancellationException;
         if (!isDocumented || !(isDisturbed(node) || isAfterFault())) {
             world.fail(Check.ERROR, "%s: %s", node.machine.name, error);
+        }
+    }
+
+    void handedOver(Lease lease) {
+        LossReason reported = reportedLosses.get(lease.fence().leaseId());
+        if (reported != null) {
+            world.fail(Check.ERROR, "%s was handed over after its loss: %s", lease.fence(), reported);
+        }
+    }
+
+    /** Work may outlast its lease by any time (rule 1.4). So the loss is judged when it happens, and the error only has to agree with it. */
+    void handOverRefused(Lease lease, LeaseLostException error) {
+        LossReason reported = reportedLosses.get(lease.fence().leaseId());
+        if (error.reason() != reported || !error.fence().equals(lease.fence())) {
+            world.fail(Check.ERROR, "%s; the reported loss of %s is %s", error, lease.fence(), reported);
         }
     }
 
@@ -178,6 +194,9 @@ final class Progress {
     }
 
     void happened(Node node, LeaseEvent event) {
+        if (event instanceof LeaseEvent.Lost loss) {
+            reportedLosses.put(loss.fence().leaseId(), loss.reason());
+        }
         if (event instanceof LeaseEvent.AttemptSent sent && sent.key().equals(World.KEY)) {
             askers.put(sent.leaseId(), node);
         } else if (event instanceof LeaseEvent.ReleaseAnswered answer
