@@ -3,6 +3,8 @@ package io.leasehold.client;
 import io.leasehold.LeaseClient;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,15 +17,42 @@ final class CheckpointHook {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
+    /** Is found once, because the search for a missing class reads the whole class path. */
+    private static final List<String> LIBRARIES = librariesOf(CheckpointHook.class.getClassLoader());
+
     private volatile Runnable onRestore;
 
     /** The registry holds resources weakly; this keeps ours for as long as the client lives. */
     private final @Nullable Object resource;
 
+    CheckpointHook(Runnable onRestore) {
+        this(CheckpointHook.class.getClassLoader(), LIBRARIES, onRestore);
+    }
+
     CheckpointHook(ClassLoader loader, Runnable onRestore) {
+        this(loader, librariesOf(loader), onRestore);
+    }
+
+    private CheckpointHook(ClassLoader loader, List<String> libraries, Runnable onRestore) {
         this.onRestore = onRestore;
-        Object registered = register(loader, "jdk.crac");
-        this.resource = registered != null ? registered : register(loader, "org.crac");
+        Object registered = null;
+        for (int i = 0; registered == null && i < libraries.size(); i++) {
+            registered = register(loader, libraries.get(i));
+        }
+        this.resource = registered;
+    }
+
+    private static List<String> librariesOf(ClassLoader loader) {
+        List<String> present = new ArrayList<>();
+        for (String library : List.of("jdk.crac", "org.crac")) {
+            try {
+                Class<?> unused = Class.forName(library + ".Resource", false, loader);
+                present.add(library);
+            } catch (ClassNotFoundException e) {
+                LOG.trace("{} is not there", library, e);
+            }
+        }
+        return present;
     }
 
     /** Whether restores are told to this process at all. */

@@ -75,7 +75,7 @@ final class Engine implements LeaseClient {
         this.leases = new HeldLeases(threads, clock, calls, leaks, keepAlive, releaser);
         Acquirer acquirer = new Acquirer(provider, threads, clock, calls, leaseIds, leases, releaser);
         this.waiters = new Waiters(provider, threads, clock, random, acquirer, releaser);
-        this.checkpointHook = new CheckpointHook(Engine.class.getClassLoader(), this::restoredFromCheckpoint);
+        this.checkpointHook = new CheckpointHook(this::restoredFromCheckpoint);
         // the JVM shuts down: no new work begins here, and the application ends what it has begun
         this.shutdownHook =
                 builder.stopsWaitingAtShutdown ? Optional.of(new ShutdownHook(waiters::stop)) : Optional.empty();
