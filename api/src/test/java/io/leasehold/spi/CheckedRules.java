@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Applies rules to a {@link KeyHistory} and compares each answer with what that history allows. Deliberately written from the
@@ -80,7 +81,7 @@ final class CheckedRules {
         String expected = expectedAnswer(key, request);
         require(
                 result.getClass().getSimpleName().equals(expected),
-                "acquire of " + request.leaseId() + " answered " + result + " instead of " + expected);
+                () -> "acquire of " + request.leaseId() + " answered " + result + " instead of " + expected);
         count(expected);
         if (result instanceof AcquireResult.Granted granted) {
             return granted(key, request, transition, granted.guard());
@@ -167,7 +168,7 @@ final class CheckedRules {
         require(guard.leaseId().equals(id) && guard.holder().equals(request.holder()), "granted to somebody else");
         if (first != null) {
             count("replayed");
-            require(guard.token().equals(first), "one lease id got " + first + " and then " + guard.token());
+            require(guard.token().equals(first), () -> "one lease id got " + first + " and then " + guard.token());
             requireNoChange(transition);
             return key;
         }
@@ -186,10 +187,10 @@ final class CheckedRules {
     private void requireNewToken(KeyHistory key, FencingToken token) {
         boolean above =
                 key.highest().filter(highest -> token.compareTo(highest) <= 0).isEmpty();
-        require(above, "token " + token + " is not above " + key.highest());
+        require(above, () -> "token " + token + " is not above " + key.highest());
         require(
                 token.generation() == generation(key) + 1,
-                "generation " + token.generation() + " follows " + generation(key));
+                () -> "generation " + token.generation() + " follows " + generation(key));
     }
 
     private void countGrant(KeyHistory key, LeaseId id) {
@@ -213,7 +214,7 @@ final class CheckedRules {
         String expected = expectedAnswer(key, beat);
         require(
                 result.getClass().getSimpleName().equals(expected),
-                "heartbeat of " + guard.leaseId() + " answered " + result + " instead of " + expected);
+                () -> "heartbeat of " + guard.leaseId() + " answered " + result + " instead of " + expected);
         count("heartbeat " + expected);
         if (result instanceof HeartbeatResult.StillHeld held) {
             require(held.guard().token().equals(guard.token()), "a heartbeat changed the token");
@@ -224,7 +225,7 @@ final class CheckedRules {
         }
         boolean revoked = key.revoked().equals(Optional.of(guard.leaseId()));
         if (result instanceof HeartbeatResult.Lost lost && revoked) {
-            require(lost.reason() == LossReason.REVOKED, "a revoked lease was lost as " + lost.reason());
+            require(lost.reason() == LossReason.REVOKED, () -> "a revoked lease was lost as " + lost.reason());
         }
         requireNoChange(transition);
         return key;
@@ -260,7 +261,7 @@ final class CheckedRules {
             require(next.leaseId().isEmpty(), "a release did not free the key");
             require(
                     next.reservedFor().equals(key.promisedTo().or(request::successor)),
-                    "a release reserved the key for " + next.reservedFor());
+                    () -> "a release reserved the key for " + next.reservedFor());
             return key.store(next).free(id, request.successor());
         }
         count("tombstone");
@@ -283,7 +284,7 @@ final class CheckedRules {
         LeaseRecord next = transition.next().orElseThrow(() -> new AssertionError("a revocation was not stored"));
         require(
                 next.namesLease() == (urgency == LeaseAdmin.Urgency.AFTER_TTL),
-                "a revocation " + urgency + " left the lease " + next.leaseId());
+                () -> "a revocation " + urgency + " left the lease " + next.leaseId());
         return key.store(next).revoke(held, order);
     }
 
@@ -300,12 +301,18 @@ final class CheckedRules {
     }
 
     private static void requireNoChange(Transition<?> transition) {
-        require(transition.next().isEmpty(), "an answer without effect changed the record: " + transition);
+        require(transition.next().isEmpty(), () -> "an answer without effect changed the record: " + transition);
     }
 
     private static void require(boolean holds, String otherwise) {
         if (!holds) {
             throw new AssertionError(otherwise);
+        }
+    }
+
+    private static void require(boolean holds, Supplier<String> otherwise) {
+        if (!holds) {
+            throw new AssertionError(otherwise.get());
         }
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Every history of one key with a queue, breadth first, over a store that compares versions. A few attempts join, look, confirm, send
@@ -38,6 +39,9 @@ final class QueueModel {
     private static final Duration TTL = Duration.ofSeconds(10);
     private static final long[] TERMS = {1, 1, 2, 1};
     private static final int ATTEMPTS = TERMS.length;
+    private static final List<HolderId> HOLDERS = IntStream.range(0, ATTEMPTS)
+            .mapToObj(attempt -> HolderId.of("h" + attempt))
+            .toList();
     private static final int MOST_SPECIAL_STEPS = 2;
 
     private enum Phase {
@@ -123,7 +127,7 @@ final class QueueModel {
     }
 
     private static HolderId holder(int attempt) {
-        return HolderId.of("h" + attempt);
+        return HOLDERS.get(attempt);
     }
 
     private static AcquireRequest request(World world, int attempt, Turn turn) {
@@ -196,11 +200,9 @@ final class QueueModel {
                         : world.record()
                                 .queue()
                                 .subList(firstBehind, world.record().queue().size());
-                require(
-                        next.queue().equals(behind),
-                        label,
-                        world,
-                        "a takeover left the wrong waiters: " + next.queue());
+                if (!next.queue().equals(behind)) {
+                    throw broken(label, world, "a takeover left the wrong waiters: " + next.queue());
+                }
             }
             step(label, world, holding(after, attempt, granted.guard().token(), label));
         } else {
@@ -224,7 +226,9 @@ final class QueueModel {
     private World holding(World after, int attempt, FencingToken token, String label) {
         Map<Integer, FencingToken> tokens = new HashMap<>(after.tokens());
         FencingToken first = tokens.putIfAbsent(attempt, token);
-        require(first == null || first.equals(token), label, after, "one lease id has " + first + " and " + token);
+        if (first != null && !first.equals(token)) {
+            throw broken(label, after, "one lease id has " + first + " and " + token);
+        }
         return new World(
                         after.record(),
                         after.live(),
@@ -408,15 +412,18 @@ final class QueueModel {
     }
 
     private void require(boolean holds, String label, World world, String otherwise) {
-        if (holds) {
-            return;
+        if (!holds) {
+            throw broken(label, world, otherwise);
         }
+    }
+
+    private AssertionError broken(String label, World world, String otherwise) {
         List<String> labels = new ArrayList<>(List.of(label));
         for (World at = world;
                 !trails.get(at).before().equals(at);
                 at = trails.get(at).before()) {
             labels.add(0, trails.get(at).step());
         }
-        throw new AssertionError(otherwise + " after\n  " + String.join("\n  ", labels));
+        return new AssertionError(otherwise + " after\n  " + String.join("\n  ", labels));
     }
 }

@@ -41,7 +41,7 @@ final class SmallModel {
 
     private record World(KeyHistory key, Map<Message, Integer> copies, int sent) {}
 
-    private record Trail(World before, String step) {}
+    private record Trail(World before, Supplier<String> step) {}
 
     private static final String KEY = "k";
     private static final HolderId ALICE = HolderId.of("alice");
@@ -73,7 +73,7 @@ final class SmallModel {
     static Report explore(Rules rules, Bounds bounds) {
         SmallModel model = new SmallModel(rules, bounds);
         World start = new World(KeyHistory.of(KEY), Map.of(), 0);
-        model.trails.put(start, new Trail(start, "start"));
+        model.trails.put(start, new Trail(start, () -> "start"));
         model.open.add(start);
         while (!model.open.isEmpty()) {
             model.expand(model.open.remove());
@@ -83,13 +83,13 @@ final class SmallModel {
 
     private void expand(World world) {
         if (world.key().live()) {
-            step(world, "expire", () -> new World(world.key().expire(), world.copies(), world.sent()));
+            step(world, () -> "expire", () -> new World(world.key().expire(), world.copies(), world.sent()));
         }
         world.copies().forEach((message, left) -> {
             if (left > 0) {
-                step(world, "deliver " + message, () -> deliver(world, message));
+                step(world, () -> "deliver " + message, () -> deliver(world, message));
             } else if (isOpen(world, message)) {
-                step(world, "repeat " + message, () -> put(world, message, 1, world.sent()));
+                step(world, () -> "repeat " + message, () -> put(world, message, 1, world.sent()));
             }
         });
         if (Integer.bitCount(world.sent()) < bounds.sends()) {
@@ -124,14 +124,17 @@ final class SmallModel {
         }
         if (!has(world, PUBLISH)) {
             long other = world.key().record().term() == 1 ? 2 : 1;
-            step(world, "publish term " + other, () -> wrote(world, checked.publishTerm(world.key(), other), PUBLISH));
+            step(
+                    world,
+                    () -> "publish term " + other,
+                    () -> wrote(world, checked.publishTerm(world.key(), other), PUBLISH));
         }
     }
 
     private void revoke(World world, LeaseAdmin.Urgency urgency, Optional<HolderId> successor) {
         step(
                 world,
-                "revoke " + urgency + successor.map(to -> " for " + to).orElse(""),
+                () -> "revoke " + urgency + successor.map(to -> " for " + to).orElse(""),
                 () -> wrote(world, checked.revoke(world.key(), urgency, successor), REVOKE));
     }
 
@@ -157,7 +160,7 @@ final class SmallModel {
     private void sendOnce(World world, int bit, Message message) {
         if (!has(world, bit)) {
             int copies = bounds.store() == Store.VERSIONED && message instanceof Message.Acquire ? 1 : 2;
-            step(world, "send " + message, () -> put(world, message, copies, world.sent() | 1 << bit));
+            step(world, () -> "send " + message, () -> put(world, message, copies, world.sent() | 1 << bit));
         }
     }
 
@@ -208,13 +211,13 @@ final class SmallModel {
         return new World(world.key(), Map.copyOf(copies), sent);
     }
 
-    private void step(World world, String label, Supplier<World> taken) {
+    private void step(World world, Supplier<String> label, Supplier<World> taken) {
         steps++;
         World next;
         try {
             next = taken.get();
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError(e.getMessage() + " after\n  " + String.join("\n  ", trail(world, label)), e);
+            throw new AssertionError(e.getMessage() + " after\n  " + String.join("\n  ", trail(world, label.get())), e);
         }
         if (trails.putIfAbsent(next, new Trail(world, label)) == null) {
             open.add(next);
@@ -225,7 +228,7 @@ final class SmallModel {
         List<String> labels = new ArrayList<>(List.of(last));
         World at = world;
         while (!trails.get(at).before().equals(at)) {
-            labels.add(0, trails.get(at).step());
+            labels.add(0, trails.get(at).step().get());
             at = trails.get(at).before();
         }
         return labels;
