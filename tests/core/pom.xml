@@ -46,4 +46,19 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The optimising compiler needs minutes for the simulation, so only a long run gets it. -->
+      <id>many-seeds</id>
+      <activation>
+        <property>
+          <name>leasehold.seeds</name>
+        </property>
+      </activation>
+      <properties>
+        <test.argLine>-Xms512m -Xmx512m -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -7,9 +7,9 @@ import io.leasehold.simulation.RecipeWorld.Use;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +26,19 @@ class RecipeSimulationTest {
             Math.max(1, Long.getLong("leasehold.seeds", System.getProperty("leasehold.seed") == null ? 200 : 1) / 20);
 
     private static final long CONTROL_SEEDS = 300;
+
+    /** Seeds that show a control, and are tried first. The test prints the seed that it has found. */
+    private static final Map<Control, Integer> LIKELY_SEEDS = Map.of(
+            Control.READER_DOES_NOT_CHECK_ITS_TURN,
+            2,
+            Control.SIZE_NOT_PUBLISHED,
+            2,
+            Control.SIZE_CAN_BE_FORGOTTEN,
+            5,
+            Control.PARTITION_RELEASED_BEFORE_ITS_WORK_ENDS,
+            2,
+            Control.NOBODY_WATCHES_THE_NEXT_WORKER,
+            12);
 
     enum Recipe {
         GROUP,
@@ -106,15 +119,11 @@ class RecipeSimulationTest {
     @ParameterizedTest
     @EnumSource
     void noSeedBreaksAPromise(Recipe recipe) {
-        Map<String, Long> counts = new TreeMap<>();
-        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            World world = play(recipe, seed, new SimulatedRecipes(), recipes -> {});
-            assertThat(world.failures).as("seed %d: %s", seed, world.scenario).isEmpty();
-            world.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
-        }
-        System.out.printf("%s, %d seeds from %d: %s%n", recipe, SEEDS, FIRST_SEED, counts);
+        Seeds seeds = Seeds.play(FIRST_SEED, SEEDS, seed -> play(recipe, seed, new SimulatedRecipes(), recipes -> {}));
+        assertThat(seeds.failed).as("failed seeds").isEmpty();
+        System.out.printf("%s, %d seeds from %d: %s%n", recipe, SEEDS, FIRST_SEED, seeds.counts);
         if (SEEDS >= 10) {
-            assertThat(counts).containsKeys("crashes", "pauses between calls", "raised terms", "records deleted");
+            assertThat(seeds.counts).containsKeys("crashes", "pauses between calls", "raised terms", "records deleted");
         }
     }
 
@@ -130,7 +139,11 @@ class RecipeSimulationTest {
     @Tag("slow")
     void eachControlIsCaught(Control control, @TempDir Path directory) throws IOException {
         RecipeCode code = Builds.mutatedRecipes(control.file, control.right, control.wrong, directory);
-        requireCaught(control.name(), control.check, seed -> play(control.recipe, seed, code, recipes -> {}));
+        requireCaught(
+                control.name(),
+                control.check,
+                LIKELY_SEEDS.getOrDefault(control, 1),
+                seed -> play(control.recipe, seed, code, recipes -> {}));
     }
 
     /** In this seed, a process with a short-lived name publishes a size while the lowest term is raised. */
@@ -145,17 +158,13 @@ class RecipeSimulationTest {
         requireCaught(
                 "old reads",
                 Check.TWO_HOLDERS,
+                1,
                 seed -> play(Recipe.READ_WRITE, seed, new SimulatedRecipes(), recipes -> recipes.hasOldReads = true));
     }
 
-    private static void requireCaught(String control, Check check, Function<Long, World> play) {
-        long seed = 1;
-        while (seed <= CONTROL_SEEDS && !play.apply(seed).failures.containsKey(check)) {
-            seed++;
-        }
-        System.out.printf("%s: seed %d%n", control, seed);
-        assertThat(seed)
-                .as("the first seed that shows %s as %s", control, check)
-                .isLessThanOrEqualTo(CONTROL_SEEDS);
+    private static void requireCaught(String control, Check check, long likelySeed, LongFunction<World> play) {
+        OptionalLong found = Seeds.search(likelySeed, CONTROL_SEEDS, play, world -> world.failures.containsKey(check));
+        assertThat(found).as("a seed that shows %s as %s", control, check).isPresent();
+        System.out.printf("%s: seed %d%n", control, found.getAsLong());
     }
 }

@@ -3,12 +3,14 @@ package io.leasehold.simulation;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -22,21 +24,34 @@ final class Seeds {
 
     final Map<Check, Integer> failuresByCheck = new EnumMap<>(Check.class);
     final Map<String, Long> counts = new TreeMap<>();
-    private boolean isStopped;
+    private OptionalLong found = OptionalLong.empty();
 
     private Seeds() {}
 
     /** Plays all seeds. */
     static Seeds play(long first, long count, List<ClientCode> code) {
-        return playUntil(first, count, code, world -> false);
+        return play(first, count, seed -> World.of(seed, code).play());
     }
 
-    static Seeds playUntil(long first, long count, List<ClientCode> code, Predicate<World> isLast) {
+    static Seeds play(long first, long count, LongFunction<World> play) {
+        return playUntil(first, count, play, world -> false);
+    }
+
+    /**
+     * Looks among the seeds from 1 to {@code last} for one that shows a mistake. A change of the code or the scenarios may have spoilt the {@code likely}
+     * one; then all others are tried.
+     */
+    static OptionalLong search(long likely, long last, LongFunction<World> play, Predicate<World> showsIt) {
+        OptionalLong found = playUntil(Math.min(likely, last), 1, play, showsIt).found;
+        return found.isPresent() ? found : playUntil(1, last, play, showsIt).found;
+    }
+
+    private static Seeds playUntil(long first, long count, LongFunction<World> play, Predicate<World> isLast) {
         Seeds seeds = new Seeds();
         AtomicLong next = new AtomicLong(first);
         Runnable player = () -> {
             for (long seed = next.getAndIncrement(); seed < first + count; seed = next.getAndIncrement()) {
-                World world = World.of(seed, code).play();
+                World world = play.apply(seed);
                 if (seeds.add(seed, world, isLast.test(world))) {
                     return;
                 }
@@ -61,7 +76,9 @@ final class Seeds {
         if (!world.failures.isEmpty()) {
             failed.put(seed, world.failures + " in " + world.scenario);
         }
-        isStopped |= isLast;
-        return isStopped;
+        if (isLast && seed < found.orElse(Long.MAX_VALUE)) {
+            found = OptionalLong.of(seed);
+        }
+        return found.isPresent();
     }
 }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,25 @@ class SimulationTest {
 
     /** Within so many seeds each mutant must be caught. */
     private static final long MUTANT_SEEDS = 3_000;
+
+    /** Seeds that catch a mutant, and are tried first. The test prints the seed that it has found. */
+    private static final Map<Mutant, Integer> LIKELY_SEEDS = Map.ofEntries(
+            Map.entry(Mutant.NOBODY_WAITS_OUT_A_DEAD_HOLDER, 8),
+            Map.entry(Mutant.SESSION_CHECKS_NO_RECORD, 6),
+            Map.entry(Mutant.LIMIT_FREES_NO_KEY, 39),
+            Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 5),
+            Map.entry(Mutant.SUSPEND_NOT_NOTICED, 3),
+            Map.entry(Mutant.CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL, 3),
+            Map.entry(Mutant.CONTENDER_BLIND_TO_HEARTBEATS, 2),
+            Map.entry(Mutant.CONTENDER_NEVER_TAKES_OVER, 3),
+            Map.entry(Mutant.FIRST_GRANT_IGNORES_THE_COUNT_OF_WRITES, 3),
+            Map.entry(Mutant.SESSION_ALTHOUGH_REFUSED, 9),
+            Map.entry(Mutant.SWEEP_RAISES_NO_FLOOR, 8),
+            Map.entry(Mutant.SWEEP_DELETES_A_TURN, 36),
+            Map.entry(Mutant.SWEEP_DELETES_A_RAISED_TERM, 8),
+            Map.entry(Mutant.FORGOTTEN_WITH_ITS_RAISED_TERM, 8),
+            Map.entry(Mutant.FORGOTTEN_BY_THE_WALL_CLOCK, 9),
+            Map.entry(Mutant.SESSION_DROPS_LIVING_LEASES, 11));
 
     private static final String FIRST_RELEASE = "1a1d4582";
 
@@ -102,9 +122,13 @@ class SimulationTest {
     @Tag("slow")
     void r15_1_eachMutantIsCaught(Mutant mutant, @TempDir Path directory) throws IOException {
         ClientCode code = mutant.load(directory);
-        Seeds seeds = Seeds.playUntil(1, MUTANT_SEEDS, List.of(code), world -> !world.failures.isEmpty());
-        assertThat(seeds.failed).as("seeds that catch %s", mutant).isNotEmpty();
-        System.out.printf("%s: seed %d, %s%n", mutant, seeds.failed.firstKey(), seeds.failuresByCheck.keySet());
+        OptionalLong found = Seeds.search(
+                LIKELY_SEEDS.getOrDefault(mutant, 1),
+                MUTANT_SEEDS,
+                seed -> World.of(seed, List.of(code)).play(),
+                world -> !world.failures.isEmpty());
+        assertThat(found).as("a seed that catches %s", mutant).isPresent();
+        System.out.printf("%s: seed %d%n", mutant, found.getAsLong());
     }
 
     @Test
