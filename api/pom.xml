@@ -16,6 +16,8 @@
 
   <properties>
     <module.name>io.leasehold</module.name>
+    <!-- The models take millions of steps in little code, so the optimising compiler pays off here. -->
+    <test.argLine>-Xms256m -Xmx512m -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
   </properties>
 
   <dependencies>
