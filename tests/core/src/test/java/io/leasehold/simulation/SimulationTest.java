@@ -31,6 +31,9 @@ class SimulationTest {
     /** Seeds that catch a mutant, and are tried first. The test prints the seed that it has found. */
     private static final Map<Mutant, Integer> LIKELY_SEEDS = Map.ofEntries(
             Map.entry(Mutant.NOBODY_WAITS_OUT_A_DEAD_HOLDER, 8),
+            Map.entry(Mutant.LOST_LEASE_FREED_AT_ONCE, 15),
+            Map.entry(Mutant.SUCCESSOR_IGNORED, 36),
+            Map.entry(Mutant.FIRST_GRANT_COMPARES_NO_CLEANUP, 65),
             Map.entry(Mutant.SESSION_CHECKS_NO_RECORD, 6),
             Map.entry(Mutant.LIMIT_FREES_NO_KEY, 39),
             Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 5),
