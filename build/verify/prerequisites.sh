@@ -5,9 +5,8 @@
 export PATH=$PATH:/usr/sbin:/sbin:${root:?}/target/conda/bin:$root/target/conda-mysqld/bin:$root/target/conda-valkey-server/bin
 PATH=$PATH:$root/target/conda-kube-apiserver/bin:$root/target/conda-kubectl/bin
 
-# The release that the step "upgrade" starts from. build/baseline writes the file.
-last_release_file=$root/tests/compatibility/src/test/resources/baseline/commit
-last_release=$(cat "$last_release_file")
+# The released commits, one a line, which the step "upgrade" starts from. build/baseline adds to the file.
+releases_file=$root/tests/compatibility/src/test/resources/baseline/commits
 
 # Builds the command of the commit $1 in the directory $2.
 build_release() {
@@ -115,7 +114,7 @@ require_prerequisites() {
 }
 
 missing_prerequisites() {
-  local step program programs
+  local step program programs commit
   for step; do
     case $step in
     build | scripts | simulation) ;;
@@ -124,7 +123,11 @@ missing_prerequisites() {
     case $step in
     package) is_root || echo "  package needs root, to install on a bare Debian" ;;
     newer-jdk) [ -n "$(newer_java_home "${release:?}")" ] || echo "  newer-jdk needs a JDK above $release: set NEWER_JAVA_HOME" ;;
-    upgrade) git cat-file -e "$last_release" 2>/dev/null || echo "  upgrade needs the last release: git fetch origin $last_release" ;;
+    upgrade)
+      while read -r commit; do
+        git cat-file -e "$commit" 2>/dev/null || echo "  upgrade needs every release: git fetch origin $commit"
+      done <"$releases_file"
+      ;;
     esac
   done
   programs=$(missing_programs "$@")

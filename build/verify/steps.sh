@@ -73,10 +73,15 @@ step_newer_jdk() {
 }
 
 step_upgrade() {
-  local commit=${last_release:?}
-  local previous=${root:?}/target/releases/${commit:0:8}
-  build_release "$commit" "$previous"
-  maven_test -pl cli,tests/core -am '-Dtest=RaftUpgradeTest,MixedClientsTest,SimulationTest#*Release*' "-Dleasehold.previous=$(sed -n 2p "$previous/.leasehold-build/current")"
+  local commit previous status=0
+  for commit in $(<"${releases_file:?}"); do
+    previous=${root:?}/target/releases/${commit:0:8}
+    echo "verify: beside the release ${commit:0:8}"
+    build_release "$commit" "$previous"
+    maven_test -pl cli -am -Dtest=RaftUpgradeTest,MixedClientsTest "-Dleasehold.previous=$(sed -n 2p "$previous/.leasehold-build/current")" || status=$?
+  done
+  maven_test -pl tests/core -am '-Dtest=SimulationTest#*Release*' || status=$?
+  return "$status"
 }
 
 step_package() {

@@ -68,6 +68,12 @@
       <artifactId>spring-integration-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the gate on SQLite. -->
+    <dependency>
+      <groupId>org.xerial</groupId>
+      <artifactId>sqlite-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For a ZooKeeper server. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of the last release and of this commit take turns on one key of a real Redis. {@code ./verify release upgrade} names that release's class path. */
+/** Clients of a release and of this commit take turns on one key of a real Redis. {@code ./verify release upgrade} runs this with the class path of each release. */
 @Tag("upgrade")
 @Tag("slow")
 class MixedClientsTest {

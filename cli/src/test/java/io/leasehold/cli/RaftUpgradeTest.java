@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A rolling upgrade of three members from the last release to this commit, and back. {@code ./verify release upgrade}
- * builds that release and names its class path.
+ * A rolling upgrade of three members from a release to this commit, and back. {@code ./verify release upgrade}
+ * runs this with the class path of each release.
  */
 @Tag("upgrade")
 @Tag("slow")

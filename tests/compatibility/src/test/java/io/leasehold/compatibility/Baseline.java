@@ -1,32 +1,48 @@
 package io.leasehold.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.util.FileSystemUtils;
 
 /** Records the API and the data of a release. {@code build/baseline} builds that release and runs this; no tier does. */
 class Baseline {
-
-    private static final Path SCENARIO = Path.of("src/test/java/io/leasehold/compatibility/Scenario.java");
 
     /** Named after its commit. */
     private final Path checkout = Path.of(System.getProperty("leasehold.release"));
 
     @Test
     void surface() throws Exception {
+        Map<Surface, List<String>> before = new EnumMap<>(Surface.class);
+        for (Surface surface : Surface.values()) {
+            before.put(surface, Files.readAllLines(surface.baseline()));
+        }
+        Build.run(new Build(testsWithReleasedClasses()).java(Surface.class.getName())).requireSuccess();
+        for (Surface surface : Surface.values()) {
+            assertThat(Surface.breaks(before.get(surface), Files.readAllLines(surface.baseline())))
+                    .as("what this commit breaks of the former %s", surface.baseline())
+                    .isEmpty();
+        }
+        Files.write(NewTypes.FILE, NewTypes.EMPTY);
+    }
+
+    private String testsWithReleasedClasses() throws IOException {
         Path today = Path.of("../..").toRealPath();
-        String classPath = Stream.of(Build.TODAY.classPath().split(File.pathSeparator))
+        return Stream.of(Build.TODAY.classPath().split(File.pathSeparator))
                 .map(entry -> entry.endsWith("test-classes") ? entry : released(Path.of(entry), today))
                 .collect(Collectors.joining(File.pathSeparator));
-        Files.createDirectories(Surface.BASELINE);
-        Build.run(new Build(classPath).java(Surface.class.getName())).requireSuccess();
     }
 
     /** The release's classes in place of a module of today. */
@@ -38,21 +54,12 @@ class Baseline {
                 : entry.toString();
     }
 
+    static String[] stores() {
+        return System.getProperty("leasehold.stores", String.join(",", Store.NAMES)).split(",");
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "file",
-                "raft",
-                "h2",
-                "postgresql",
-                "mariadb",
-                "redis",
-                "etcd",
-                "zookeeper",
-                "dynamodb",
-                "s3",
-                "kubernetes"
-            })
+    @MethodSource("stores")
     void data(String name, @TempDir Path work) throws Exception {
         Build release = new Build(
                 Files.readAllLines(checkout.resolve(".leasehold-build/current")).get(1));
@@ -60,7 +67,7 @@ class Baseline {
         FileSystemUtils.deleteRecursively(saved);
         Files.createDirectories(saved.resolve("history"));
         try (Store store = Store.named(name, work, release)) {
-            String uri = store.start();
+            String uri = store.start() + (name.equals("zookeeper") ? "?forget-keys=on" : "");
             play(release, "clean", uri, saved);
             store.checkpoint();
             play(release, "crash", uri, saved);
@@ -75,16 +82,19 @@ class Baseline {
                     .requireSuccess();
             store.save(saved);
         }
-        if (name.equals("file")) { // a history does not depend on the store
+        if (name.equals("file")) { // these do not depend on the store
             keepHistory(release, saved);
+            Zip.save(saved.resolve(GateScenario.LARGE), saved.resolve(Sample.LARGE_GATE));
         }
-        FileSystemUtils.deleteRecursively(saved.resolve("history"));
-        Files.deleteIfExists(saved.resolve("file.gate.lock"));
+        for (String scratch : List.of("history", GateScenario.LARGE, GateScenario.PLAIN + ".lock", GateScenario.PRUNED + ".lock")) {
+            FileSystemUtils.deleteRecursively(saved.resolve(scratch));
+        }
     }
 
-    private static void play(Build release, String part, String uri, Path saved) throws Exception {
-        Build.run(release.java(SCENARIO.toString(), part, uri, saved.toString()))
-                .requireSuccess();
+    /** The release's command comes first, with the drivers that it was released with. The rest adds its integrations, Spring and the scenario. */
+    private void play(Build release, String part, String uri, Path saved) throws Exception {
+        Build withScenario = new Build(release.classPath() + File.pathSeparator + testsWithReleasedClasses());
+        Build.run(withScenario.java(Scenario.class.getName(), part, uri, saved.toString())).requireSuccess();
     }
 
     private static void keepHistory(Build release, Path saved) throws Exception {

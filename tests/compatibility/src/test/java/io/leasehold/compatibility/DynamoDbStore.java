@@ -80,6 +80,15 @@ final class DynamoDbStore extends EntryStore {
     }
 
     @Override
+    void clear() {
+        try (DynamoDbClient client = client()) {
+            for (Entry entry : read()) {
+                client.deleteItem(delete -> delete.tableName(TABLE).key(Map.of(KEY, AttributeValue.fromS(entry.name()))));
+            }
+        }
+    }
+
+    @Override
     void write(List<Entry> entries) {
         try (DynamoDbClient client = client()) {
             for (Entry entry : entries) {

@@ -1,6 +1,7 @@
 package io.leasehold.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -25,6 +26,7 @@ abstract class EntryStore implements Store {
     final int port = ServerProcess.freePort();
     final Path work;
     private ServerProcess server;
+    private String uri;
 
     /** A name with text, other bytes or fields; the other two are null. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -54,6 +56,8 @@ abstract class EntryStore implements Store {
 
     abstract void write(List<Entry> entries) throws Exception;
 
+    abstract void clear() throws Exception;
+
     final ServerProcess.Builder server(Readiness ready, List<String> command) {
         return ServerProcess.builder(getClass().getSimpleName(), work, command).ready(ready, Duration.ofMinutes(1));
     }
@@ -64,7 +68,12 @@ abstract class EntryStore implements Store {
 
     @Override
     public final String startWith(Path saved) throws Exception {
-        String uri = start();
+        if (uri == null) {
+            uri = start();
+        } else {
+            clear();
+            assertThat(read()).as("what is left of the last sample").isEmpty();
+        }
         List<Entry> entries = new ArrayList<>();
         for (String line : Files.readAllLines(saved.resolve(FILE))) {
             entries.add(JSON.readValue(line, Entry.class));

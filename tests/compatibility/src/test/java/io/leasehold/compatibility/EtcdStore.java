@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.GetOption;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcess.Readiness;
@@ -14,6 +15,8 @@ final class EtcdStore extends EntryStore {
 
     /** Records name the cluster's id, which etcd derives from this address. A cluster of one never connects to it. */
     private static final String PEER = "http://127.0.0.1:1";
+
+    private static final ByteSequence ALL = ByteSequence.from(new byte[1]);
 
     private final String url = "http://127.0.0.1:" + port;
 
@@ -40,17 +43,23 @@ final class EtcdStore extends EntryStore {
 
     @Override
     List<Entry> read() throws Exception {
-        ByteSequence all = ByteSequence.from(new byte[1]);
         try (Client client = Client.builder().endpoints(url).build()) {
             return client
                     .getKVClient()
-                    .get(all, GetOption.builder().withRange(all).build())
+                    .get(ALL, GetOption.builder().withRange(ALL).build())
                     .get()
                     .getKvs()
                     .stream()
                     .map(pair -> Entry.of(
                             pair.getKey().toString(UTF_8), pair.getValue().getBytes()))
                     .toList();
+        }
+    }
+
+    @Override
+    void clear() throws Exception {
+        try (Client client = Client.builder().endpoints(url).build()) {
+            client.getKVClient().delete(ALL, DeleteOption.builder().withRange(ALL).build()).get();
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.compatibility;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.springframework.util.FileSystemUtils;
 
 final class FileStore implements Store {
 
@@ -18,13 +19,14 @@ final class FileStore implements Store {
 
     @Override
     public String startWith(Path saved) throws IOException {
-        Zip.load(saved, directory);
+        FileSystemUtils.deleteRecursively(directory);
+        Zip.load(saved.resolve(Zip.STORE), directory);
         return start();
     }
 
     @Override
     public void save(Path saved) throws IOException {
-        Zip.save(directory, saved);
+        Zip.save(directory, saved.resolve(Zip.STORE));
     }
 
     @Override

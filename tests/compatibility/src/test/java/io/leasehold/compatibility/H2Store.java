@@ -16,6 +16,7 @@ import org.h2.tools.Server;
 final class H2Store implements Store {
 
     private final int port = ServerProcess.freePort();
+    private final String uri = "jdbc:h2:tcp://127.0.0.1:" + port + "/mem:leases" + port;
     private Connection connection;
     private Server server;
 
@@ -23,13 +24,16 @@ final class H2Store implements Store {
     public String start() throws SQLException {
         connection = DriverManager.getConnection("jdbc:h2:mem:leases" + port); // it lives as long as this connection
         server = Server.createTcpServer("-tcpPort", "" + port).start();
-        return "jdbc:h2:tcp://127.0.0.1:" + port + "/mem:leases" + port;
+        return uri;
     }
 
     @Override
     public String startWith(Path saved) throws Exception {
-        String uri = start();
+        if (server == null) {
+            start();
+        }
         try (Statement statement = connection.createStatement()) {
+            statement.execute("drop all objects");
             statement.execute(Files.readString(saved.resolve(SqlServerStore.DUMP)));
         }
         return uri;

@@ -1,6 +1,7 @@
 package io.leasehold.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -8,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The guard itself: it finds each kind of break, and lets additions pass. */
+/** The guard itself: it finds each kind of break, lets additions pass, and asks for the review of a new type. */
 class JavaSurfaceTest {
 
     @TempDir
@@ -62,6 +65,39 @@ class JavaSurfaceTest {
             """)
     void aCompatibleChangePasses(String released, String today) throws Exception {
         assertThat(Surface.breaks(surface(released), surface(today))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            class A {}        | public class A<T extends Number> {}           | io.leasehold.A
+            public class A {} | public class A { public interface B {} }      | io.leasehold.A$B
+            public class A {} | public class A { protected record B() {} }    | io.leasehold.A$B
+            public class A {} | public class A { public enum B { X {}, Y } }  | io.leasehold.A$B
+            public class A {} | public class A { public @interface B {} }     | io.leasehold.A$B
+            """)
+    void aNewTypeMustBeListed(String released, String today, String type) throws Exception {
+        List<String> before = surface(released);
+        List<String> now = surface(today);
+        assertThat(NewTypes.problems(before, now, NewTypes.EMPTY))
+                .singleElement(STRING)
+                .startsWith(type + " is a new public type")
+                .contains("add this name to", "new-types.txt");
+        assertThat(NewTypes.problems(before, now, List.of("# a comment", "", type))).isEmpty();
+    }
+
+    @Test
+    void hiddenTypesAndNewMembersNeedNoEntry() throws Exception {
+        List<String> today = surface("public class A { public void m() {} class B {} } class C { public class D {} }");
+        assertThat(NewTypes.problems(surface("public class A {}"), today, NewTypes.EMPTY)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"io.leasehold.A", "io.leasehold.A$Hidden", "io.leasehold.Gone"})
+    void aStaleEntryIsFound(String type) throws Exception {
+        List<String> surface = surface("public class A { class Hidden {} }");
+        assertThat(NewTypes.problems(surface, surface, List.of(type)))
+                .singleElement(STRING)
+                .startsWith(type + " is no new public type: remove it from");
     }
 
     private List<String> surface(String source) throws Exception {

@@ -48,6 +48,11 @@ final class KubernetesStore extends EntryStore {
     }
 
     @Override
+    void clear() throws IOException, InterruptedException {
+        kubectl("delete", "--raw=/apis/coordination.k8s.io/v1/namespaces/default/leases");
+    }
+
+    @Override
     void write(List<Entry> entries) throws IOException, InterruptedException {
         Path leases = Files.write(
                 work.resolve("leases.json"), entries.stream().map(Entry::text).toList());

@@ -41,7 +41,7 @@ class MigrationTest {
                         .isInstanceOf(InvalidLeaseRecordException.class)
                         .hasMessageContainingAll(STEPS);
             }
-            assertThat(Build.TODAY.leasehold("list", "--provider", uri).out()).contains(STEPS);
+            assertThat(Build.inThisJvm("list", "--provider", uri).out()).contains(STEPS);
             Build.Result inPlace = importList(REDIS, "8", uri);
             assertThat(inPlace.exitCode()).isEqualTo(65);
             assertThat(inPlace.err()).contains("new namespace");
@@ -55,7 +55,7 @@ class MigrationTest {
     @Test
     void theFirstRaftDirectory(@TempDir Path next) throws Exception {
         RaftStore old = new RaftStore(work, Build.TODAY);
-        Zip.load(RAFT.directory(), old.directory());
+        Zip.load(RAFT.file(Zip.STORE), old.directory());
         Map<Path, Integer> before = contents(old.directory());
         Build.Result refused = Build.run(old.command());
         assertThat(refused.exitCode()).isNotZero();
@@ -94,6 +94,6 @@ class MigrationTest {
     }
 
     private static Build.Result importList(Sample sample, String term, String uri) throws Exception {
-        return Build.TODAY.leasehold("import", sample.file(Sample.LIST).toString(), "--term", term, "--provider", uri);
+        return Build.inThisJvm("import", sample.file(Sample.LIST).toString(), "--term", term, "--provider", uri);
     }
 }

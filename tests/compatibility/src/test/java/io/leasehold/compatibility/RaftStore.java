@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.springframework.util.FileSystemUtils;
 
 /** A group of one member. Its directory is saved after a crash, with a snapshot and a log behind it. */
 final class RaftStore implements Store {
@@ -40,7 +41,9 @@ final class RaftStore implements Store {
 
     @Override
     public String startWith(Path saved) throws IOException {
-        Zip.load(saved, directory());
+        close();
+        FileSystemUtils.deleteRecursively(directory());
+        Zip.load(saved.resolve(Zip.STORE), directory());
         return start();
     }
 
@@ -52,7 +55,7 @@ final class RaftStore implements Store {
     @Override
     public void save(Path saved) throws IOException {
         member.kill();
-        Zip.save(directory(), saved);
+        Zip.save(directory(), saved.resolve(Zip.STORE));
     }
 
     @Override

@@ -33,6 +33,7 @@ final class RaftSurface {
     }
 
     private static void list(Descriptor message, List<String> lines) {
+        lines.add(message.getFullName() + ": message");
         for (FieldDescriptor field : message.getFields()) {
             String type = field.getType() == FieldDescriptor.Type.MESSAGE
                     ? field.getMessageType().getName()
@@ -40,6 +41,7 @@ final class RaftSurface {
             lines.add(message.getFullName() + ": " + field.getName() + " = " + field.getNumber() + ", "
                     + (field.isRepeated() ? "repeated " : "") + type);
             if (field.getType() == FieldDescriptor.Type.ENUM) {
+                lines.add(field.getEnumType().getFullName() + ": enum");
                 field.getEnumType()
                         .getValues()
                         .forEach(value ->

@@ -37,6 +37,13 @@ final class RedisStore extends EntryStore {
     }
 
     @Override
+    void clear() {
+        try (RedisClient client = RedisClient.create(uri)) {
+            client.connect().sync().flushall();
+        }
+    }
+
+    @Override
     void write(List<Entry> entries) {
         try (RedisClient client = RedisClient.create(uri)) {
             RedisCommands<String, String> redis = client.connect().sync();

@@ -50,6 +50,13 @@ final class S3Store extends EntryStore {
     }
 
     @Override
+    void clear() {
+        try (S3Client client = client()) {
+            read().forEach(entry -> client.deleteObject(delete -> delete.bucket(BUCKET).key(entry.name())));
+        }
+    }
+
+    @Override
     void write(List<Entry> entries) {
         try (S3Client client = client()) {
             entries.forEach(entry -> client.putObject(

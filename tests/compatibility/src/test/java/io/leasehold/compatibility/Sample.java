@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
@@ -29,10 +30,13 @@ record Sample(String commit, String store) {
     static final String EXPORT = "export.jsonl";
     static final String HISTORY = "history.jsonl";
     static final String REPORT = "check.json";
+    static final String LARGE_GATE = GateScenario.LARGE + ".zip";
     static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private static final Path DATA = Path.of("src/test/resources/data").toAbsolutePath();
     private static final ObjectMapper JSON = new ObjectMapper();
+
+    private static final Set<String> EARLY = Set.of("67697c39", "1a1d4582", "1b8e75a0");
 
     static List<Sample> all() throws IOException {
         try (Stream<Path> directories = Files.walk(DATA, 2)) {
@@ -44,6 +48,16 @@ record Sample(String commit, String store) {
                             path.getName(0).toString(), path.getName(1).toString()))
                     .toList();
         }
+    }
+
+    /** Whether it was written before the scenario had a lowest term, recipes and pruned gates. */
+    boolean isEarly() {
+        return EARLY.contains(commit);
+    }
+
+    /** MinIO ignores the condition of a deletion, so no key is forgotten there. */
+    boolean hasPrunedGates() {
+        return !isEarly() && !store.equals("s3");
     }
 
     Path directory() {

@@ -1,31 +1,29 @@
 package io.leasehold.compatibility;
 
 import io.leasehold.Capability;
+import io.leasehold.Fence;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
-import io.leasehold.fencing.FencingGate;
-import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.history.FlightRecorder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Writes records of every kind. It runs from this source file on the class path of a release, so it names no other class of the tests.
- * Arguments: {@code clean} or {@code crash}, the URI, and the directory for gate, history and fences.
+ * Writes records of every kind. It runs in a process of its own, with the classes of a release. Arguments: {@code clean} or {@code crash}, the URI, and
+ * the directory for gates, history and fences.
  */
 final class Scenario {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration TTL = Duration.ofSeconds(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(1);
+    static final Duration TTL = Duration.ofSeconds(3);
+    static final long LOWEST_TERM = 2;
 
     /** A lease that nobody refers to is released. */
     private static final List<Object> KEPT = new ArrayList<>();
@@ -46,7 +44,7 @@ final class Scenario {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Free keys, a raised term, a reservation and a forgotten key; gates and a history. */
+    /** A lowest term, a forgotten key, free keys, a raised term and a reservation; gates and a history. */
     private static void clean(String uri, Path saved) throws Exception {
         try (FlightRecorder history = FlightRecorder.inDirectory(saved.resolve("history"));
                 LeaseClient client = LeaseClient.builder()
@@ -54,48 +52,53 @@ final class Scenario {
                         .holder(HolderId.of("writer"))
                         .listener(history)
                         .open()) {
-            List<String> fences = new ArrayList<>();
-            for (String key :
-                    List.of("orders", "b\u00fccher/\u6ce8\u6587 {a}%2F:\"x\"", "k".repeat(512), "forgotten")) {
-                for (int i = 0; i < 2; i++) {
-                    try (Lease lease = client.acquire(spec(key), TIMEOUT)) {
-                        passGates(lease, uri, saved);
-                        fences.add(lease.fence().text());
-                    }
-                }
+            client.admin().raiseLowestTerm(LOWEST_TERM, TIMEOUT, unreadable -> {
+                throw unreadable;
+            });
+            List<Fence> fences = new ArrayList<>(useTwice(client, "forgotten"));
+            forgetAll(client);
+            for (String key : List.of("orders", "b\u00fccher/\u6ce8\u6587 {a}%2F:\"x\"", "k".repeat(512))) {
+                fences.addAll(useTwice(client, key));
             }
-            Files.write(saved.resolve("fences.txt"), fences);
+            Files.write(saved.resolve("fences.txt"), fences.stream().map(Fence::text).toList());
+            new GateScenario(client, fences).write(uri, saved);
             client.acquire(spec("term").term(5), TIMEOUT).close();
             client.admin().publishTerm("term", 7, TIMEOUT);
             client.admin().publishTerm("never granted", 3, TIMEOUT);
             client.acquire(spec("reserved"), TIMEOUT).handOver(HolderId.of("successor"));
-            forget(client);
         }
     }
 
-    private static void passGates(Lease lease, String uri, Path saved) throws Exception {
-        FencingGate.file(saved.resolve("file.gate")).write(lease.fence(), () -> true);
-        if (uri.startsWith("jdbc:")) {
-            try (Connection connection = DriverManager.getConnection(uri)) {
-                JdbcFencingGate.createTable(connection);
-                connection.setAutoCommit(false);
-                JdbcFencingGate.on(connection).write(lease.fence(), () -> true);
-                connection.commit();
+    private static List<Fence> useTwice(LeaseClient client, String key) throws InterruptedException {
+        List<Fence> fences = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            try (Lease lease = client.acquire(spec(key), TIMEOUT)) {
+                fences.add(lease.fence());
             }
         }
+        return fences;
     }
 
-    private static void forget(LeaseClient client) throws InterruptedException {
+    private static void forgetAll(LeaseClient client) throws InterruptedException {
         if (client.traits().capabilities().contains(Capability.FORGETS_KEYS)) {
             Thread.sleep(TTL.plusSeconds(1).toMillis());
-            if (client.admin().forget("forgotten", Duration.ZERO, TIMEOUT).keys() != 1) {
+            if (client.admin().forget("", Duration.ZERO, TIMEOUT).keys() != 1) {
                 throw new IllegalStateException("the key was not forgotten");
             }
         }
     }
 
-    /** A holder that dies: with attributes, waiters, a revocation, and enough leases for a session. */
+    /** A holder that dies: with attributes, waiters, a revocation, and enough leases for a session. Another one dies in the recipes. */
     private static void crash(String uri) throws Exception {
+        LeaseClient worker = LeaseClient.builder()
+                .uri(uri)
+                .holder(HolderId.of("worker"))
+                .shareHeartbeatsFrom(Integer.MAX_VALUE) // so each record shows by itself that it is held
+                .open();
+        RecipeScenario recipes = new RecipeScenario(worker, TTL);
+        KEPT.add(recipes);
+        recipes.play();
+
         LeaseClient holder = open(uri, "holder");
         KEPT.add(holder.acquire(spec("held").attributes(Map.of("address", "db-1:5432", "ort", "K\u00f6ln")), TIMEOUT));
         KEPT.add(holder.acquire(spec("revoked"), TIMEOUT));
@@ -120,7 +123,7 @@ final class Scenario {
         return client;
     }
 
-    private static LeaseSpec spec(String key) {
-        return LeaseSpec.of(key).ttl(TTL);
+    static LeaseSpec spec(String key) {
+        return LeaseSpec.of(key).ttl(TTL).term(LOWEST_TERM);
     }
 }

@@ -20,6 +20,7 @@ final class SettingsSurface {
         List<String> lines = new ArrayList<>();
         for (WriteLeaseProviderFactory factory : WriteLeaseProviderFactory.installed()) {
             lines.add(factory.scheme() + ": scheme");
+            factory.aliases().forEach(alias -> lines.add(factory.scheme() + ": also the scheme " + alias));
             for (Setting<?> setting : factory.settings()) {
                 lines.add(factory.scheme() + ": " + setting.name());
                 if (setting.defaultValue() instanceof Enum<?> choice) {

@@ -73,9 +73,12 @@ final class SqlServerStore implements Store {
 
     @Override
     public String startWith(Path saved) throws Exception {
-        start();
+        if (server == null) {
+            start();
+        }
         try (Connection connection = DriverManager.getConnection(url);
                 Statement statement = connection.createStatement()) {
+            statement.execute("drop table if exists leasehold, leasehold_gate, leasehold_gate_floors");
             statement.execute(Files.readString(saved.resolve(DUMP)));
         }
         return url;

@@ -1,14 +1,18 @@
 package io.leasehold.compatibility;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /** A store of the test's own, whose content is saved and loaded byte for byte, without any code of Leasehold. */
 interface Store extends AutoCloseable {
 
+    List<String> NAMES = List.of(
+            "file", "raft", "h2", "postgresql", "mariadb", "redis", "etcd", "zookeeper", "dynamodb", "s3", "kubernetes");
+
     /** Starts it empty, and gives its URI. */
     String start() throws Exception;
 
-    /** Starts it with what {@link #save} wrote, and gives its URI. */
+    /** Starts it with what {@link #save} wrote, and gives its URI. A further call replaces the content, and keeps the server if it can. */
     String startWith(Path saved) throws Exception;
 
     /** Makes a snapshot, if the store has them, so that older writes are in it and later ones only in the log. */

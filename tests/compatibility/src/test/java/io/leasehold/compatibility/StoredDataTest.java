@@ -2,6 +2,7 @@ package io.leasehold.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.Fence;
@@ -12,15 +13,10 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseFencedException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
-import io.leasehold.StaleTokenException;
-import io.leasehold.fencing.FencingGate;
-import io.leasehold.fencing.JdbcFencingGate;
-import java.io.IOException;
+import io.leasehold.spi.CleanupProgress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,56 +32,77 @@ class StoredDataTest {
     private static final Set<String> IN_A_JVM = Set.of("file", "raft", "h2", "zookeeper", "dynamodb");
 
     @TempDir
-    Path work;
+    Path directory;
 
-    private static Stream<Sample> samples() throws IOException {
-        return Sample.all().stream().filter(sample -> !MigrationTest.MIGRATED.contains(sample));
+    /** Of the sample whose turn it is. */
+    private Path work;
+
+    static Stream<String> inAJvm() {
+        return Store.NAMES.stream().filter(IN_A_JVM::contains);
     }
 
-    static Stream<Sample> inAJvm() throws IOException {
-        return samples().filter(sample -> IN_A_JVM.contains(sample.store()));
-    }
-
-    static Stream<Sample> onOtherServers() throws IOException {
-        return samples().filter(sample -> !IN_A_JVM.contains(sample.store()));
+    static Stream<String> onOtherServers() {
+        return Store.NAMES.stream().filter(name -> !IN_A_JVM.contains(name));
     }
 
     @ParameterizedTest
     @MethodSource
-    void inAJvm(Sample sample) throws Exception {
-        open(sample);
+    void inAJvm(String store, @TempDir Path server) throws Exception {
+        openAll(store, server);
     }
 
     @Tag("servers")
     @ParameterizedTest
     @MethodSource
-    void onOtherServers(Sample sample) throws Exception {
-        open(sample);
+    void onOtherServers(String store, @TempDir Path server) throws Exception {
+        openAll(store, server);
     }
 
-    private void open(Sample sample) throws Exception {
-        try (Store store = Store.named(sample.store(), work, Build.TODAY)) {
-            String uri = store.startWith(sample.directory());
-            requireWhole(sample, uri);
-            List<Fence> next;
-            try (LeaseClient client = LeaseClient.open(uri)) {
-                assertThatThrownBy(() -> client.acquire(LeaseSpec.of("term").term(6), Sample.TIMEOUT))
-                        .isInstanceOf(LeaseFencedException.class);
-                next = sample.requireHigherTokens(client, LeaseSpec::latestTerm);
+    /** The samples take turns on one server. */
+    private void openAll(String name, Path server) throws Exception {
+        List<Sample> samples = Sample.all().stream()
+                .filter(sample -> sample.store().equals(name) && !MigrationTest.MIGRATED.contains(sample))
+                .toList();
+        assertThat(samples).as("the samples of %s", name).isNotEmpty();
+        try (Store store = Store.named(name, server, Build.TODAY)) {
+            for (Sample sample : samples) {
+                work = Files.createDirectory(directory.resolve(sample.commit()));
+                assertAll(sample.toString(), () -> open(sample, store.startWith(sample.directory())));
             }
-            Path gate = Files.copy(sample.file("file.gate"), work.resolve("file.gate"));
-            requireOnlyLaterTokensPass(FencingGate.file(gate), sample.fences(), next);
-            if (uri.startsWith("jdbc:")) {
-                try (Connection connection = DriverManager.getConnection(uri)) {
-                    connection.setAutoCommit(false);
-                    requireOnlyLaterTokensPass(JdbcFencingGate.on(connection), sample.fences(), next);
-                }
+        }
+    }
+
+    private void open(Sample sample, String uri) throws Exception {
+        requireWhole(sample, uri);
+        List<Fence> next;
+        try (LeaseClient client = LeaseClient.open(uri)) {
+            if (!sample.isEarly()) {
+                Recipes.requireRespected(client);
+                requireCleanupRespected(sample, client);
             }
-            if (sample.has(Sample.EXPORT)) {
-                String files = new FileStore(Files.createDirectory(work.resolve("moved"))).start();
-                move(uri, files, 8);
-                move(files, uri, 9);
-            }
+            assertThatThrownBy(() -> client.acquire(LeaseSpec.of("term").term(6), Sample.TIMEOUT))
+                    .isInstanceOf(LeaseFencedException.class);
+            next = sample.requireHigherTokens(client, LeaseSpec::latestTerm);
+        }
+        new Gates(sample, next).requireOnlyLaterTokensPass(uri, work);
+        if (sample.has(Sample.EXPORT)) {
+            String files = new FileStore(Files.createDirectory(work.resolve("moved"))).start();
+            move(uri, files, 8);
+            move(files, uri, 9);
+        }
+    }
+
+    /** The lowest term holds for keys without a record, and the cleanup that the release has finished is not due again. */
+    private static void requireCleanupRespected(Sample sample, LeaseClient client) throws InterruptedException {
+        assertThatThrownBy(() -> client.acquire("new key", Sample.TIMEOUT))
+                .isInstanceOfSatisfying(
+                        LeaseFencedException.class,
+                        fenced -> assertThat(fenced.currentTerm()).isEqualTo(Scenario.LOWEST_TERM));
+        if (sample.hasPrunedGates()) {
+            assertThat(client.inspect("forgotten")).isEmpty();
+            LeaseRecord cleanup = client.inspect(LeaseAdmin.CLEANUP).orElseThrow();
+            assertThat(CleanupProgress.hasForgottenTerms(cleanup)).as("forgotten terms in %s", cleanup).isTrue();
+            assertThat(CleanupProgress.isDue(cleanup, Duration.ofDays(30), cleanup.acquiredAt())).as("due after %s", cleanup).isFalse();
         }
     }
 
@@ -124,12 +141,11 @@ class StoredDataTest {
 
     /** Today's build reads from the store what the release read from it. */
     private void requireWhole(Sample sample, String uri) throws Exception {
-        String list = Build.TODAY.leasehold("list", "--json", "--provider", uri).requireSuccess();
+        String list = Build.inThisJvm("list", "--json", "--provider", uri).requireSuccess();
         requireAllFields(sample.records(Sample.LIST), Sample.byKey(list));
         if (sample.has(Sample.EXPORT)) {
             Path export = work.resolve(Sample.EXPORT);
-            Build.TODAY
-                    .leasehold("export", "--provider", uri, export.toString())
+            Build.inThisJvm("export", "--provider", uri, export.toString())
                     .requireSuccess();
             requireAllFields(sample.records(Sample.EXPORT), Sample.byKey(Files.readString(export)));
         }
@@ -144,19 +160,5 @@ class StoredDataTest {
                         .isEqualTo(field.getValue());
             }
         }));
-    }
-
-    private static void requireOnlyLaterTokensPass(FencingGate gate, List<Fence> passed, List<Fence> next)
-            throws Exception {
-        Map<String, Fence> last = new HashMap<>();
-        passed.forEach(fence -> last.put(fence.key(), fence));
-        assertThat(passed)
-                .filteredOn(fence -> !last.containsValue(fence))
-                .isNotEmpty()
-                .allSatisfy(stale -> assertThatThrownBy(() -> gate.write(stale, () -> true))
-                        .isInstanceOf(StaleTokenException.class));
-        for (Fence fence : Stream.concat(last.values().stream(), next.stream()).toList()) {
-            assertThat(gate.<Boolean>write(fence, () -> true)).isTrue();
-        }
     }
 }

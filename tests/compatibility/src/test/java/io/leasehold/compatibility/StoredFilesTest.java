@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,8 +29,7 @@ class StoredFilesTest {
     @MethodSource("exports")
     void anExportIsImported(Sample sample, @TempDir Path work) throws Exception {
         String uri = new FileStore(work).start();
-        Build.TODAY
-                .leasehold("import", sample.file(Sample.EXPORT).toString(), "--term", "8", "--provider", uri)
+        Build.inThisJvm("import", sample.file(Sample.EXPORT).toString(), "--term", "8", "--provider", uri)
                 .requireSuccess();
         try (LeaseClient client = LeaseClient.open(uri)) {
             assertThat(client.admin().list("", Sample.TIMEOUT))
@@ -40,11 +40,26 @@ class StoredFilesTest {
         }
     }
 
+    static Stream<Sample> exportsWithAChecksum() throws IOException {
+        return exports().filter(sample -> !sample.isEarly());
+    }
+
+    @ParameterizedTest
+    @MethodSource("exportsWithAChecksum")
+    void aChangedExportIsRefused(Sample sample, @TempDir Path work) throws Exception {
+        Path changed = Files.writeString(
+                work.resolve(Sample.EXPORT),
+                Files.readString(sample.file(Sample.EXPORT)).replace("\"orders\"", "\"others\""));
+        Build.Result refused =
+                Build.inThisJvm("import", changed.toString(), "--term", "8", "--provider", new FileStore(work).start());
+        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.err()).contains("checksum");
+    }
+
     @ParameterizedTest
     @MethodSource("histories")
     void aHistoryGivesTheSameReport(Sample sample) throws Exception {
-        String report = Build.TODAY
-                .leasehold("check", "--json", sample.file(Sample.HISTORY).toString())
+        String report = Build.inThisJvm("check", "--json", sample.file(Sample.HISTORY).toString())
                 .requireSuccess();
         JsonNode today = new ObjectMapper().readTree(report);
         JsonNode released =

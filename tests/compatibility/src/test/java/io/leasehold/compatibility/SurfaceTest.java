@@ -3,7 +3,9 @@ package io.leasehold.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,5 +20,16 @@ class SurfaceTest {
         assertThat(Surface.breaks(released, surface.list()))
                 .as("breaks of %s; add and deprecate instead, and give new methods a default", surface.baseline())
                 .isEmpty();
+    }
+
+    @Test
+    void eachNewPublicTypeWasReviewed() throws Exception {
+        List<String> released = new ArrayList<>();
+        List<String> today = new ArrayList<>();
+        for (Surface surface : List.of(Surface.JAVA, Surface.RAFT)) {
+            released.addAll(Files.readAllLines(surface.baseline()));
+            today.addAll(surface.list());
+        }
+        assertThat(NewTypes.problems(released, today, Files.readAllLines(NewTypes.FILE))).isEmpty();
     }
 }

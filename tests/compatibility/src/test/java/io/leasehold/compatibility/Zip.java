@@ -8,21 +8,22 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Saves directories whose files are mostly zeros. */
+/** Saves directories whose files are mostly zeros or much alike. */
 final class Zip {
 
-    private static final String FILE = "directory.zip";
+    /** In a sample, the file with the directory of the store. */
+    static final String STORE = "directory.zip";
 
     private Zip() {}
 
-    static void save(Path directory, Path saved) throws IOException {
-        try (FileSystem zip = FileSystems.newFileSystem(saved.resolve(FILE), Map.of("create", "true"))) {
+    static void save(Path directory, Path file) throws IOException {
+        try (FileSystem zip = FileSystems.newFileSystem(file, Map.of("create", "true"))) {
             copy(directory, zip.getPath("/"));
         }
     }
 
-    static void load(Path saved, Path directory) throws IOException {
-        try (FileSystem zip = FileSystems.newFileSystem(saved.resolve(FILE))) {
+    static void load(Path file, Path directory) throws IOException {
+        try (FileSystem zip = FileSystems.newFileSystem(file)) {
             copy(zip.getPath("/"), directory);
         }
     }

@@ -58,6 +58,17 @@ final class ZooKeeperStore extends EntryStore {
     }
 
     @Override
+    void clear() throws Exception {
+        try (CuratorFramework client = connect()) {
+            for (String root : client.getChildren().forPath("/")) {
+                if (!root.equals("zookeeper")) {
+                    ZKUtil.deleteRecursive(client.getZookeeperClient().getZooKeeper(), "/" + root);
+                }
+            }
+        }
+    }
+
+    @Override
     void write(List<Entry> entries) throws Exception {
         try (CuratorFramework client = connect()) {
             for (Entry entry : entries) {

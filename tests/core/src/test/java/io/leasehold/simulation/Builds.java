@@ -27,6 +27,8 @@ final class Builds {
 
     static final ClientCode TODAY = new SimulatedClientCode();
 
+    static final String FIRST_RELEASE = "1a1d4582";
+
     private static final Path REPOSITORY = Path.of("../..");
     private static final String SOURCES = "api/src/main/java/io/leasehold/";
 
@@ -36,7 +38,7 @@ final class Builds {
 
     private static final Pattern RECIPES = Pattern.compile("io\\.leasehold\\.recipe\\..*");
 
-    private static final Set<ClientCode> RELEASED = ConcurrentHashMap.newKeySet();
+    private static final Set<ClientCode> OF_FIRST_RELEASE = ConcurrentHashMap.newKeySet();
 
     private Builds() {}
 
@@ -65,6 +67,11 @@ final class Builds {
         return passage.matcher(source).replaceFirst(Matcher.quoteReplacement(wrong));
     }
 
+    /** The released commits, oldest first. */
+    static List<String> releases() throws IOException {
+        return Files.readAllLines(REPOSITORY.resolve("tests/compatibility/src/test/resources/baseline/commits"));
+    }
+
     /** The code of a commit, which the clone must have. */
     static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
         List<Path> files = new ArrayList<>();
@@ -77,12 +84,15 @@ final class Builds {
             }
         }
         ClientCode code = load(files, directory);
-        RELEASED.add(code);
+        if (commit.startsWith(FIRST_RELEASE)) {
+            OF_FIRST_RELEASE.add(code);
+        }
         return code;
     }
 
-    static boolean isReleased(ClientCode code) {
-        return RELEASED.contains(code);
+    /** The worlds excuse the known faults of that release. Later releases must pass all checks. */
+    static boolean isFirstRelease(ClientCode code) {
+        return OF_FIRST_RELEASE.contains(code);
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

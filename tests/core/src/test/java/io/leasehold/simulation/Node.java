@@ -66,6 +66,6 @@ final class Node {
     }
 
     boolean isOfRelease() {
-        return Builds.isReleased(code);
+        return Builds.isFirstRelease(code);
     }
 }

@@ -50,8 +50,6 @@ class SimulationTest {
             Map.entry(Mutant.FORGOTTEN_BY_THE_WALL_CLOCK, 9),
             Map.entry(Mutant.SESSION_DROPS_LIVING_LEASES, 11));
 
-    private static final String FIRST_RELEASE = "1a1d4582";
-
     @Test
     void r15_1_noSeedBreaksAPromise() throws IOException {
         Seeds seeds = Seeds.play(FIRST_SEED, SEEDS, List.of(Builds.TODAY));
@@ -134,11 +132,12 @@ class SimulationTest {
         System.out.printf("%s: seed %d%n", mutant, found.getAsLong());
     }
 
-    @Test
+    @ParameterizedTest
+    @MethodSource("io.leasehold.simulation.Builds#releases")
     @Tag("slow")
     @Tag("upgrade")
-    void clientsOfTheFirstReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
-        ClientCode old = Builds.released(FIRST_RELEASE, directory);
+    void clientsOfEachReleaseAreSafeBesideNewOnes(String commit, @TempDir Path directory) throws Exception {
+        ClientCode old = Builds.released(commit, directory);
         assertThat(Seeds.play(FIRST_SEED, SEEDS, List.of(old, Builds.TODAY)).failed)
                 .isEmpty();
     }
@@ -148,7 +147,7 @@ class SimulationTest {
     @Tag("slow")
     @Tag("upgrade")
     void theFirstReleaseAloneFails(@TempDir Path directory) throws Exception {
-        Seeds seeds = Seeds.play(1, 100, List.of(Builds.released(FIRST_RELEASE, directory)));
+        Seeds seeds = Seeds.play(1, 100, List.of(Builds.released(Builds.FIRST_RELEASE, directory)));
         assertThat(seeds.failuresByCheck)
                 .containsKeys(Check.IDLE, Check.SHORT_WINDOW, Check.FREED_EARLY, Check.UNNOTICED);
     }

@@ -218,13 +218,14 @@ final class World {
         return new Node(this, new Machine(time, name, scenario.roundTrip, 1, 0), builder -> builder);
     }
 
+    /** Whether clients of the first release run beside others. */
     boolean isMixed() {
-        return code.size() > 1;
+        return code.size() > 1 && hasReleasedClients();
     }
 
     /** They lack later options. */
     boolean hasReleasedClients() {
-        return code.stream().anyMatch(Builds::isReleased);
+        return code.stream().anyMatch(Builds::isFirstRelease);
     }
 
     /** The term of the applications' database. */
