@@ -92,6 +92,8 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- Each piece of code runs only a few times, so the optimising compiler would only take processor time. -->
+          <argLine>${test.argLine} -XX:TieredStopAtLevel=1</argLine>
           <environmentVariables>
             <AWS_ACCESS_KEY_ID>local</AWS_ACCESS_KEY_ID>
             <AWS_SECRET_ACCESS_KEY>localsecret</AWS_SECRET_ACCESS_KEY>

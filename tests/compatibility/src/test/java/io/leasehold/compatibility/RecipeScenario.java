@@ -69,10 +69,10 @@ final class RecipeScenario implements AutoCloseable {
         closers.add(client.acquire(held("short-lived").shortLived(), Scenario.TIMEOUT)::close);
 
         useLockRegistries();
-        shedLock(client).orElseThrow().unlock();
         if (!ScheduledJobs.runOnce(client).isEmpty()) {
             throw new IllegalStateException("a scheduled job was skipped");
         }
+        shedLock(client).orElseThrow().unlock();
     }
 
     private LeaseSpec held(String name) {

@@ -90,15 +90,6 @@ final class Scenario {
 
     /** A holder that dies: with attributes, waiters, a revocation, and enough leases for a session. Another one dies in the recipes. */
     private static void crash(String uri) throws Exception {
-        LeaseClient worker = LeaseClient.builder()
-                .uri(uri)
-                .holder(HolderId.of("worker"))
-                .shareHeartbeatsFrom(Integer.MAX_VALUE) // so each record shows by itself that it is held
-                .open();
-        RecipeScenario recipes = new RecipeScenario(worker, TTL);
-        KEPT.add(recipes);
-        recipes.play();
-
         LeaseClient holder = open(uri, "holder");
         KEPT.add(holder.acquire(spec("held").attributes(Map.of("address", "db-1:5432", "ort", "K\u00f6ln")), TIMEOUT));
         KEPT.add(holder.acquire(spec("revoked"), TIMEOUT));
@@ -109,11 +100,23 @@ final class Scenario {
             KEPT.add(open(uri, waiter).acquireAsync(spec("held"), TIMEOUT));
             Thread.sleep(TTL.toMillis() / 2);
         }
+        playRecipes(uri); // late, because a process that lives on ends its minimum holds
         holder.admin()
                 .revoke(
                         "revoked",
                         new LeaseAdmin.RevokeOrder("operator", "it hangs", LeaseAdmin.Urgency.AFTER_TTL),
                         TIMEOUT);
+    }
+
+    private static void playRecipes(String uri) throws InterruptedException {
+        LeaseClient worker = LeaseClient.builder()
+                .uri(uri)
+                .holder(HolderId.of("worker"))
+                .shareHeartbeatsFrom(Integer.MAX_VALUE) // so each record shows by itself that it is held
+                .open();
+        RecipeScenario recipes = new RecipeScenario(worker, TTL);
+        KEPT.add(recipes);
+        recipes.play();
     }
 
     private static LeaseClient open(String uri, String holder) {

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -12,12 +16,21 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Programs that were written for the last release keep working. */
 class SurfaceTest {
 
+    private static final Map<Surface, Set<String>> TODAY = new EnumMap<>(Surface.class);
+
+    @BeforeAll
+    static void listToday() throws Exception {
+        for (Surface surface : Surface.values()) {
+            TODAY.put(surface, surface.list());
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void nothingThatWasReleasedIsGone(Surface surface) throws Exception {
         List<String> released = Files.readAllLines(surface.baseline());
         assertThat(released).isNotEmpty();
-        assertThat(Surface.breaks(released, surface.list()))
+        assertThat(Surface.breaks(released, TODAY.get(surface)))
                 .as("breaks of %s; add and deprecate instead, and give new methods a default", surface.baseline())
                 .isEmpty();
     }
@@ -28,7 +41,7 @@ class SurfaceTest {
         List<String> today = new ArrayList<>();
         for (Surface surface : List.of(Surface.JAVA, Surface.RAFT)) {
             released.addAll(Files.readAllLines(surface.baseline()));
-            today.addAll(surface.list());
+            today.addAll(TODAY.get(surface));
         }
         assertThat(NewTypes.problems(released, today, Files.readAllLines(NewTypes.FILE))).isEmpty();
     }
