@@ -24,7 +24,6 @@ import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -48,10 +47,8 @@ final class Recipes {
     /** Changes nothing in the store. */
     static void requireRespected(LeaseClient store) throws InterruptedException {
         List<LeaseRecord> records = store.admin().list(PREFIX, Sample.TIMEOUT);
-        Instant then = records.stream()
-                .map(LeaseRecord::acquiredAt)
-                .min(Comparator.naturalOrder())
-                .orElseThrow();
+        // the last grant of the scenario; at an earlier time, ShedLock would take its hold for dead and wait
+        Instant then = store.inspect(PREFIX + "shedlock").orElseThrow().acquiredAt();
         ManualClock clock = new ManualClock();
         clock.stepWall(Duration.ofMillis(then.toEpochMilli() - clock.wallMillis()));
         ScriptedProvider memory = new ScriptedProvider(clock);
