@@ -42,6 +42,7 @@
     <module>record-store</module>
     <module>tests/core</module>
     <module>tck</module>
+    <module>tests/servers</module>
     <module>provider-local</module>
     <module>provider-etcd</module>
     <module>provider-zookeeper</module>
@@ -203,6 +204,12 @@
         <scope>import</scope>
       </dependency>
 
+      <!-- Not published, and so not in the BOM. -->
+      <dependency>
+        <groupId>io.leasehold</groupId>
+        <artifactId>leasehold-tests-servers</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>
         <artifactId>caffeine</artifactId>

@@ -83,6 +83,11 @@
       <artifactId>leasehold-tck</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For an application's asynchronous client. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>

@@ -37,6 +37,11 @@
       <artifactId>leasehold-tck</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- The elector from which applications switch. -->
     <dependency>
       <groupId>io.fabric8</groupId>

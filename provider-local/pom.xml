@@ -29,5 +29,10 @@
       <artifactId>leasehold-tck</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -53,6 +53,11 @@
       <artifactId>leasehold-tck</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <profiles>

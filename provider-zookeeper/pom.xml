@@ -72,6 +72,11 @@
       <artifactId>leasehold-tck</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- The server that the tests start as a process of its own. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>

@@ -44,5 +44,10 @@
       <version>2.20.5</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

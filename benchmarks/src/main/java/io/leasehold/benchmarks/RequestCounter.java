@@ -103,15 +103,6 @@ public final class RequestCounter {
         return sum("zk_packets_received\\t([0-9.]+)", ask(uri, "mntr"));
     }
 
-    /** Whether a server answers that it serves requests. */
-    static boolean isZooKeeperReady(String uri) {
-        try {
-            return zooKeeper(uri) > 0;
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
     /** Entries of the log. Each request of a lone client becomes one. */
     private static long raft(String uri) throws InterruptedException {
         try (RaftGroup group = RaftGroup.open(uri)) {
@@ -140,14 +131,6 @@ public final class RequestCounter {
             }
             ResultSet rows = statement.getResultSet();
             return rows.next() ? rows.getString(rows.getMetaData().getColumnCount()) : "";
-        }
-    }
-
-    static boolean answers(String uri) {
-        try {
-            return !query(uri, "select 1").isEmpty();
-        } catch (SQLException e) {
-            return false;
         }
     }
 

@@ -2,6 +2,16 @@ package io.leasehold.benchmarks;
 
 import static java.util.stream.Collectors.joining;
 
+import io.leasehold.servers.DynamoDbLauncher;
+import io.leasehold.servers.EtcdLauncher;
+import io.leasehold.servers.InnoDbLauncher;
+import io.leasehold.servers.KubernetesLauncher;
+import io.leasehold.servers.Launcher;
+import io.leasehold.servers.MinioLauncher;
+import io.leasehold.servers.PostgresLauncher;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
+import io.leasehold.servers.ZooKeeperLauncher;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
@@ -14,9 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.zookeeper.Version;
-import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
 
@@ -45,50 +55,39 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
 
     /** Writes nothing to the disk, as most installations. The clients' own work shows most clearly then. */
     static Server redis() throws IOException {
-        return redis("appendonly no");
+        return redis("appendonly no", "--appendonly", "no");
     }
 
     static Server redisWithFsync() throws IOException {
-        return redis("appendonly yes\nappendfsync always");
+        return redis("appendonly yes, appendfsync always", "--appendonly", "yes", "--appendfsync", "always");
     }
 
-    private static Server redis(String durability) throws IOException {
+    private static Server redis(String durability, String... options) throws IOException {
         Path directory = newDirectory();
-        int port = ServerProcess.freePort();
-        Files.writeString(directory.resolve("redis.conf"), """
-                port %d
-                bind 127.0.0.1
-                %s
-                save ""
-                """.formatted(port, durability));
-        ServerProcess server =
-                start("redis", directory, Readiness.prints("Ready to accept connections"), "redis-server redis.conf");
+        RunningServer server = start(new RedisLauncher(directory).options(options));
         return started(
-                "redis://127.0.0.1:" + port,
-                firstLineOf("redis-server", "--version").replaceFirst(" sha=.*", ""),
-                durability.replace("\n", ", "),
-                List.of(server),
+                server.uri(),
+                firstLineOf(RedisLauncher.redis(), "--version").replaceFirst(" sha=.*", ""),
+                durability,
+                List.of(server.process()),
                 directory);
     }
 
     static Server etcd(int members) throws IOException {
         Path directory = newDirectory();
+        List<Integer> peers =
+                Stream.generate(ServerProcess::freePort).limit(members).toList();
+        String cluster = IntStream.range(0, members)
+                .mapToObj(i -> "n" + i + "=http://127.0.0.1:" + peers.get(i))
+                .collect(joining(","));
         List<String> clients = new ArrayList<>();
-        List<String> peers = new ArrayList<>();
-        for (int i = 0; i < members; i++) {
-            clients.add("127.0.0.1:" + ServerProcess.freePort());
-            peers.add("n" + i + "=http://127.0.0.1:" + ServerProcess.freePort());
-        }
         List<ServerProcess> servers = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            String client = "http://" + clients.get(i);
-            String peer = peers.get(i).replaceFirst(".*=", "");
-            servers.add(start("n" + i, directory, server -> true, """
-                    etcd --name=n%d --data-dir=data-%d --logger=zap --log-outputs=stdout
-                    --listen-client-urls=%s --advertise-client-urls=%s
-                    --listen-peer-urls=%s --initial-advertise-peer-urls=%s --initial-cluster=%s
-                    """.formatted(
-                            i, i, client, client, peer, peer, String.join(",", peers))));
+            RunningServer member = start(new EtcdLauncher(directory, "n" + i, peers.get(i))
+                    .options("--initial-cluster=" + cluster)
+                    .readyWhen(any -> true));
+            clients.add("127.0.0.1:" + member.port());
+            servers.add(member.process());
         }
         Awaitility.await("etcd has a leader").atMost(START).ignoreExceptions().until(() -> {
             for (String client : clients) {
@@ -108,98 +107,49 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
 
     static Server zooKeeper() throws IOException {
         Path directory = newDirectory();
-        int port = ServerProcess.freePort();
-        String uri = "zookeeper://127.0.0.1:" + port;
-        // With a short tick, the session of a killed client ends soon after its timeout.
-        Path configuration = Files.writeString(directory.resolve("zoo.cfg"), """
-                tickTime=500
-                initLimit=20
-                syncLimit=10
-                minSessionTimeout=1000
-                maxSessionTimeout=60000
-                clientPortAddress=127.0.0.1
-                maxClientCnxns=0
-                admin.enableServer=false
-                4lw.commands.whitelist=mntr
-                dataDir=data
-                clientPort=%d
-                """.formatted(port));
-        ServerProcess server = start(
-                "zookeeper",
-                directory,
-                any -> RequestCounter.isZooKeeperReady(uri),
-                ChildJvm.command(QuorumPeerMain.class.getName(), List.of(configuration.toString())));
+        RunningServer server = start(new ZooKeeperLauncher(directory, ChildJvm.options()));
         return started(
-                uri,
+                server.uri(),
                 "ZooKeeper " + Version.getVersion() + ", -Xmx512m",
                 "forceSync yes, which is the default",
-                List.of(server),
+                List.of(server.process()),
                 directory);
     }
 
     /** Starts DynamoDB Local. It shows what requests cost the client. It shows nothing about Amazon's service. */
     static Server dynamoDb() throws IOException {
-        Path jars = Path.of("provider-dynamodb", "target", "dynamodb-local").toAbsolutePath();
-        if (Files.notExists(jars)) {
-            throw new IllegalStateException("DynamoDB Local is not here. Fetch it (Amazon's licence applies, see"
-                    + " provider-dynamodb/README.md) with: mvn -f provider-dynamodb/dynamodb-local/pom.xml validate"
-                    + "; or set LEASEHOLD_DYNAMODB_URI to a table");
-        }
+        String version = DynamoDbLauncher.version();
         System.setProperty("aws.accessKeyId", "local"); // DynamoDB Local accepts any
         System.setProperty("aws.secretAccessKey", "local");
         Path directory = newDirectory();
-        int port = ServerProcess.freePort();
-        ServerProcess server = start("dynamodb-local", directory, Readiness.port(port), """
-                %s/bin/java -Xmx512m -cp %s/* software.amazon.dynamodb.services.local.main.ServerRunner
-                -inMemory -disableTelemetry -port %d
-                """.formatted(
-                        System.getProperty("java.home"), jars, port));
+        RunningServer server = start(new DynamoDbLauncher(directory, List.of("-Xmx512m")).options("-inMemory"));
         return started(
-                "dynamodb:bench?region=eu-west-1&endpoint=http://127.0.0.1:" + port + "&create=true",
-                "DynamoDB Local 3.3.1, -Xmx512m",
+                "dynamodb:bench?region=eu-west-1&endpoint=http://127.0.0.1:" + server.port() + "&create=true",
+                "DynamoDB Local " + version + ", -Xmx512m",
                 "none, the data are in memory",
-                List.of(server),
+                List.of(server.process()),
                 directory);
     }
 
     /** Starts MinIO. It shows nothing about Amazon's service. */
     static Server s3() throws IOException {
         String version = firstLineOf("minio", "--version").replaceFirst(" \\(.*", "");
-        System.setProperty("aws.accessKeyId", "local");
-        System.setProperty("aws.secretAccessKey", "localsecret");
+        System.setProperty("aws.accessKeyId", MinioLauncher.ACCESS_KEY);
+        System.setProperty("aws.secretAccessKey", MinioLauncher.SECRET_KEY);
         Path directory = newDirectory();
-        Files.createDirectories(directory.resolve("data/bench")); // each directory is a bucket
-        int port = ServerProcess.freePort();
-        ServerProcess server = start("minio", directory, Readiness.prints("API: "), """
-                env MINIO_ROOT_USER=local MINIO_ROOT_PASSWORD=localsecret MINIO_UPDATE=off MINIO_BROWSER=off
-                minio server --address=127.0.0.1:%d data
-                """.formatted(port));
+        RunningServer server = start(new MinioLauncher(directory, "bench"));
         return started(
-                "s3://bench?region=eu-west-1&endpoint=http://127.0.0.1:" + port,
-                version,
-                "MinIO's default",
-                List.of(server),
-                directory);
+                server.uri() + "&region=eu-west-1", version, "MinIO's default", List.of(server.process()), directory);
     }
 
-    /** Starts an API server by the script that the tests of the provider use. */
     static Server kubernetes() throws IOException {
         Path directory = newDirectory();
-        int port = ServerProcess.freePort();
-        List<String> command = Stream.of(
-                        Path.of("provider-kubernetes", "api-server").toAbsolutePath(),
-                        directory,
-                        port,
-                        ServerProcess.freePort(),
-                        ServerProcess.freePort())
-                .map(Object::toString)
-                .toList();
-        ServerProcess server = start("kubernetes", directory, Readiness.prints("ready: "), command);
+        RunningServer server = start(new KubernetesLauncher(directory));
         return started(
-                kubernetesUri(port, directory),
+                kubernetesUri(server.port(), directory),
                 "API server of " + firstLineOf("kube-apiserver", "--version"),
                 "its etcd forces its log",
-                List.of(server),
+                List.of(server.process()),
                 directory);
     }
 
@@ -220,37 +170,25 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
     }
 
     static Server postgresql() throws IOException, SQLException {
-        int port = ServerProcess.freePort();
-        Server server = database(
-                "postgres",
-                "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=leases",
-                "fsync and synchronous_commit are on",
-                "-p " + port + " -c max_connections=300 -c shared_preload_libraries=pg_stat_statements");
+        Path directory = newDirectory();
+        RunningServer server = start(new PostgresLauncher(directory)
+                .options("-c", "max_connections=300", "-c", "shared_preload_libraries=pg_stat_statements"));
         RequestCounter.query(server.uri(), "create extension pg_stat_statements"); // it counts the statements
-        return server;
+        return database(server.uri(), "fsync and synchronous_commit are on", server, directory);
     }
 
     static Server mariaDb() throws IOException, SQLException {
-        int port = ServerProcess.freePort();
-        return database(
-                "mariadb",
-                "jdbc:mariadb://127.0.0.1:" + port + "/mysql?user=root",
-                "innodb_flush_log_at_trx_commit is 1",
-                "--port=" + port + " --max-connections=300");
+        Path directory = newDirectory();
+        RunningServer server = start(new InnoDbLauncher(directory, "mariadb").options("--max-connections=300"));
+        // With the launcher's URL, each new connection would send further statements, which are counted.
+        String uri = "jdbc:mariadb://127.0.0.1:" + server.port() + "/mysql?user=root";
+        return database(uri, "innodb_flush_log_at_trx_commit is 1", server, directory);
     }
 
-    /** Starts a database by the script that the tests of the provider use. */
-    private static Server database(String name, String uri, String durability, String options)
-            throws IOException, SQLException {
-        Path directory = newDirectory();
-        Path script =
-                Path.of("provider-jdbc/src/test/resources/io/leasehold/jdbc").resolve(name + ".sh");
-        List<String> command = new ArrayList<>(List.of("sh", "-c", Files.readString(script)));
-        command.add(directory.resolve("data").toString());
-        command.addAll(List.of(options.split(" ", -1)));
-        ServerProcess server = start(name, directory, process -> RequestCounter.answers(uri), command);
+    private static Server database(String uri, String durability, RunningServer server, Path directory)
+            throws SQLException {
         String version = RequestCounter.query(uri, "select version()").replaceFirst(" \\(.*", "");
-        return started(uri, version, durability, List.of(server), directory);
+        return started(uri, version, durability, List.of(server.process()), directory);
     }
 
     /** Starts members of Leasehold's own group, each in a process of its own. */
@@ -271,21 +209,14 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
     static ServerProcess startRaftMember(String library, int number, Path directory, List<Integer> ports) {
         List<String> arguments = new ArrayList<>(List.of("raft-member", library, "" + number, directory.toString()));
         ports.forEach(port -> arguments.add("" + port));
-        return start(
-                library + "-" + number,
-                directory,
-                Readiness.prints(RaftMembers.STARTED),
-                ChildJvm.command(Benchmarks.class.getName(), arguments));
-    }
-
-    private static ServerProcess start(String name, Path directory, Readiness readiness, String command) {
-        return start(name, directory, readiness, List.of(command.strip().split("\\s+", -1)));
-    }
-
-    private static ServerProcess start(String name, Path directory, Readiness readiness, List<String> command) {
-        return ServerProcess.builder(name, directory, ChildJvm.endingWithThisJvm(command))
-                .ready(readiness, START)
+        List<String> command = ChildJvm.command(Benchmarks.class.getName(), arguments);
+        return ServerProcess.builder(library + "-" + number, directory, ChildJvm.endingWithThisJvm(command))
+                .ready(Readiness.prints(RaftMembers.STARTED), START)
                 .start();
+    }
+
+    private static RunningServer start(Launcher launcher) {
+        return launcher.prefix(ChildJvm.endingWithThisJvm(List.of())).start();
     }
 
     private static Server started(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.leasehold.servers.FailureLogs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -157,7 +158,7 @@ class AwsCredentialsProcessTest {
         String packaged = System.getProperty("leasehold.command");
         List<String> line = new ArrayList<>(packaged == null ? RunningCommand.commandLine() : List.of(packaged));
         line.addAll(List.of("inspect", "--provider", provider + "?endpoint=" + endpoint(), "job"));
-        Path output = home.resolve("output");
+        Path output = FailureLogs.newLog("leasehold-inspect");
         ProcessBuilder builder =
                 new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().clear();

@@ -3,13 +3,10 @@ package io.leasehold.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.FencingToken;
-import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
+import io.leasehold.servers.KubernetesLauncher;
+import io.leasehold.servers.RunningServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,15 +18,8 @@ class KubernetesCommandsTest {
 
     @Test
     void aJobRunsAndAnOperatorFindsItsKey(@TempDir Path directory) throws Exception {
-        List<String> command = Stream.concat(
-                        Stream.of(Path.of("../provider-kubernetes/api-server").toAbsolutePath(), "."),
-                        Stream.generate(ServerProcess::freePort).limit(3))
-                .map(Object::toString)
-                .toList();
-        try (ServerProcess server = ServerProcess.builder("kubernetes", directory, command)
-                .ready(Readiness.prints("ready: "), Duration.ofMinutes(3))
-                .start()) {
-            String uri = server.logTail().replaceFirst("(?s).*ready: ", "");
+        try (RunningServer server = new KubernetesLauncher(directory).start()) {
+            String uri = server.uri();
             Path token = directory.resolve("token-of-job");
             Invocation exec = Invocation.of(
                     "exec", "--provider", uri, "Reports/nightly", "--", "sh", "-c", "echo $LEASEHOLD_TOKEN >" + token);

@@ -3,6 +3,7 @@ package io.leasehold.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.servers.FailureLogs;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,7 +62,7 @@ class LauncherTest {
 
     /** Returns stdout and stderr. The script is a file, so that the locale of this JVM does not touch it. */
     private String bash(String script) throws IOException, InterruptedException {
-        Path out = directory.resolve("out");
+        Path out = FailureLogs.newLog("bash");
         ProcessBuilder builder = new ProcessBuilder(
                         "bash",
                         Files.writeString(directory.resolve("script"), script).toString())

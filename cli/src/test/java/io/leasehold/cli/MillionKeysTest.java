@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
-import io.leasehold.tck.ServerProcess;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -37,12 +37,8 @@ class MillionKeysTest {
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void listTopExportAndImportStream() throws Exception {
-        int port = ServerProcess.freePort();
-        String uri = "redis://127.0.0.1:" + port;
-        List<String> line = List.of("redis-server", "--port", "" + port, "--bind", "127.0.0.1", "--save", "");
-        ServerProcess redis = ServerProcess.builder("redis", Files.createDirectory(directory.resolve("redis")), line)
-                .ready(ServerProcess.Readiness.port(port), Duration.ofSeconds(60))
-                .start();
+        RunningServer redis = new RedisLauncher(directory.resolve("redis")).start();
+        String uri = redis.uri();
         try (LeaseClient client = LeaseClient.open(uri)) {
             client.tryAcquire("order/first").orElseThrow().release();
             Process copy = new ProcessBuilder(
@@ -50,7 +46,7 @@ class MillionKeysTest {
                             "-h",
                             "127.0.0.1",
                             "-p",
-                            "" + port,
+                            "" + redis.port(),
                             "eval",
                             COPY_THE_FIRST_RECORD,
                             "0",
@@ -72,14 +68,14 @@ class MillionKeysTest {
             assertThat(run("import", "--provider", uri + "?namespace=restored", "--term", "2", file))
                     .hasContent("imported " + KEYS + " keys; the lowest term is now 2");
         } finally {
-            redis.kill();
+            redis.process().kill();
         }
     }
 
     /** Returns the file with the output. */
     private Path run(String... args) throws Exception {
         Path out = directory.resolve(args[0] + ".out");
-        Path err = directory.resolve(args[0] + ".err");
+        Path err = directory.resolve(args[0] + ".log");
         Process command = new ProcessBuilder(RunningCommand.commandLine(args))
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
-import io.leasehold.tck.ServerProcess;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
 import java.io.File;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -69,24 +70,15 @@ class MixedClientsTest {
         String older =
                 previous + File.pathSeparator + Path.of("target/test-classes").toAbsolutePath();
         String today = System.getProperty("java.class.path");
-        int port = ServerProcess.freePort();
-        List<String> server = List.of("redis-server", "--port", "" + port, "--bind", "127.0.0.1", "--save", "");
         Path log = Files.createFile(directory.resolve("turns"));
         List<Process> workers = new ArrayList<>();
-        try (ServerProcess redis = ServerProcess.builder("redis", directory, server)
-                .ready(ServerProcess.Readiness.port(port), PATIENCE)
-                .start()) {
+        try (RunningServer redis = new RedisLauncher(directory).start()) {
             String java =
                     Path.of(System.getProperty("java.home"), "bin", "java").toString();
             for (String classPath : List.of(older, today, older, today)) {
-                Path output = directory.resolve("worker-" + workers.size());
+                Path output = directory.resolve("worker-" + workers.size() + ".log");
                 Process worker = new ProcessBuilder(
-                                java,
-                                "-cp",
-                                classPath,
-                                Worker.class.getName(),
-                                "redis://127.0.0.1:" + port,
-                                log.toString())
+                                java, "-cp", classPath, Worker.class.getName(), redis.uri(), log.toString())
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile())
                         .start();
@@ -109,7 +101,10 @@ class MixedClientsTest {
                             .noneMatch(Process::isAlive));
             for (int i = 0; i < workers.size(); i++) {
                 assertThat(workers.get(i).exitValue())
-                        .as("%s%n%s", Files.readString(directory.resolve("worker-" + i)), redis.logTail())
+                        .as(
+                                "%s%n%s",
+                                Files.readString(directory.resolve("worker-" + i + ".log")),
+                                redis.process().logTail())
                         .isZero();
             }
         } finally {

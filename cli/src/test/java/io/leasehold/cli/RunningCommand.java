@@ -62,8 +62,9 @@ final class RunningCommand implements AutoCloseable {
 
     static RunningCommand start(Path directory, Path input, Map<String, String> environment, String... args) {
         try {
-            Path out = Files.createTempFile(directory, "out", "");
-            Path err = Files.createTempFile(directory, "err", "");
+            String name = args.length > 0 && args[0].matches("[a-z]+") ? args[0] : "leasehold";
+            Path out = Files.createTempFile(directory, name + "-", ".out.log");
+            Path err = Files.createFile(Path.of(out.toString().replaceFirst("out\\.log$", "err.log")));
             ProcessBuilder builder = new ProcessBuilder(commandLine(args))
                     .redirectInput(input.toFile())
                     .redirectOutput(out.toFile())

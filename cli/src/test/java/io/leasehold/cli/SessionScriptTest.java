@@ -27,7 +27,7 @@ class SessionScriptTest {
     @ValueSource(strings = {"bash -p", "busybox sh"})
     void aProcessThatCannotBeStoppedIsNamedBeforeTheLeaseIsLost(String shell, @TempDir Path directory)
             throws IOException, InterruptedException {
-        Path err = directory.resolve("err");
+        Path err = directory.resolve("guard.log");
         Process job = new ProcessBuilder("setsid", "sleep", "300").start();
         List<String> line = new ArrayList<>(List.of(shell.split(" ")));
         line.addAll(List.of("-c", "kill() { return 1; }\n" + ChildProcess.script("session.sh"), "leasehold", "guard"));

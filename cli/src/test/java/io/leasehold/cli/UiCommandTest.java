@@ -10,7 +10,9 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.ReadWriteLeases;
-import io.leasehold.tck.ServerProcess;
+import io.leasehold.servers.Programs;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
 import java.io.File;
 import java.io.IOException;
 import java.net.Socket;
@@ -22,7 +24,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -53,7 +54,7 @@ class UiCommandTest {
     @TempDir
     private static Path directory;
 
-    private static ServerProcess redis;
+    private static RunningServer redis;
     private static String provider = "";
     private static RunningCommand command;
     private static String url = "";
@@ -64,14 +65,10 @@ class UiCommandTest {
 
     @BeforeAll
     static void start() throws IOException {
-        String server = installed("redis-server", "redis-server");
-        int port = ServerProcess.freePort();
-        provider = "redis://127.0.0.1:" + port;
-        List<String> line =
-                List.of(server, "--port", "" + port, "--bind", "127.0.0.1", "--appendonly", "yes", "--save", "");
-        redis = ServerProcess.builder("redis", Files.createDirectory(directory.resolve("redis")), line)
-                .ready(ServerProcess.Readiness.port(port), Duration.ofSeconds(60))
+        redis = new RedisLauncher(directory.resolve("redis"))
+                .options("--appendonly", "yes")
                 .start();
+        provider = redis.uri();
         Path token = Files.writeString(directory.resolve("token"), TOKEN + "\n");
         command = RunningCommand.start(
                 directory,
@@ -89,7 +86,7 @@ class UiCommandTest {
         url = command.out().replaceFirst("(?s) .*", "");
 
         ChromeOptions options = new ChromeOptions();
-        options.setBinary(installed("chromium", "chromium"));
+        options.setBinary(Programs.ofDebian("chromium", "chromium"));
         options.addArguments(
                 "--headless",
                 "--disable-gpu",
@@ -104,20 +101,10 @@ class UiCommandTest {
         }
         browser = new ChromeDriver(
                 new ChromeDriverService.Builder()
-                        .usingDriverExecutable(new File(installed("chromedriver", "chromium-driver")))
+                        .usingDriverExecutable(new File(Programs.ofDebian("chromedriver", "chromium-driver")))
                         .usingAnyFreePort()
                         .build(),
                 options);
-    }
-
-    private static String installed(String program, String debianPackage) {
-        for (String place : System.getenv().getOrDefault("PATH", "").split(":", -1)) {
-            if (Files.isExecutable(Path.of(place, program))) {
-                return place + "/" + program;
-            }
-        }
-        throw new AssertionError(
-                program + " is not installed: apt-get install -y --no-install-recommends " + debianPackage);
     }
 
     private static ConditionFactory patiently() {
@@ -133,7 +120,7 @@ class UiCommandTest {
         if (command != null) {
             command.close();
         }
-        redis.kill();
+        redis.process().kill();
     }
 
     @BeforeEach
@@ -323,10 +310,10 @@ class UiCommandTest {
     void aProviderThatIsAwayIsNamedAndThePageRecovers() throws Exception {
         ann.acquire(spec("before"), PATIENCE).release();
         patiently().until(() -> row("before").isDisplayed());
-        redis.kill();
+        redis.process().kill();
         patiently().untilAsserted(() -> assertThat(text("problem")).contains("The provider has not answered since"));
         assertThat(row("before").isDisplayed()).isTrue();
-        redis.start();
+        redis.process().start();
         patiently().until(() -> !browser.findElement(By.id("problem")).isDisplayed());
         assertThat(text("watched")).contains("The provider was away for");
     }

@@ -1,19 +1,16 @@
 package io.leasehold.dynamodb;
 
+import io.leasehold.servers.DynamoDbLauncher;
+import io.leasehold.servers.Launcher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
 import java.util.stream.Stream;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -29,7 +26,6 @@ final class DynamoDbLocal implements AutoCloseable {
     static final StaticCredentialsProvider CREDENTIALS =
             StaticCredentialsProvider.create(AwsBasicCredentials.create("local", "local"));
 
-    private static final Path JARS = Path.of("target", "dynamodb-local").toAbsolutePath();
     /** Where files outlive a process that is killed and no disk is waited for: the server forces each write. */
     private static final Path MEMORY = Stream.of(Path.of("/dev/shm"), Path.of("target"))
             .filter(Files::isWritable)
@@ -37,14 +33,12 @@ final class DynamoDbLocal implements AutoCloseable {
             .map(Path::toAbsolutePath)
             .orElseThrow();
 
-    private static final Path SETPRIV = Path.of("/usr/bin/setpriv");
-
     private final ServerProcess server;
     private final int port;
 
-    private DynamoDbLocal(ServerProcess server, int port) {
-        this.server = server;
-        this.port = port;
+    private DynamoDbLocal(RunningServer server) {
+        this.server = server.process();
+        this.port = server.port();
     }
 
     private static final class Shared {
@@ -53,9 +47,7 @@ final class DynamoDbLocal implements AutoCloseable {
         private static DynamoDbLocal shared() {
             try {
                 Path directory = Files.createTempDirectory(MEMORY, "leasehold-dynamodb-");
-                DynamoDbLocal server = start(directory);
-                Runtime.getRuntime().addShutdownHook(new Thread(() -> server.killAndDelete(directory)));
-                return server;
+                return new DynamoDbLocal(launcher(directory).startShared());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -69,47 +61,15 @@ final class DynamoDbLocal implements AutoCloseable {
 
     /** Starts one that the caller closes. */
     static DynamoDbLocal start(Path directory) {
-        if (Files.notExists(JARS)) {
-            throw new IllegalStateException("DynamoDB Local is not here. Fetch it (Amazon's licence applies, see"
-                    + " provider-dynamodb/README.md) with: mvn -f provider-dynamodb/dynamodb-local/pom.xml validate"
-                    + "; or set LEASEHOLD_DYNAMODB_URI to a table to test on");
-        }
-        int port = ServerProcess.freePort();
-        ServerProcess server = ServerProcess.builder("dynamodb-local", directory, command(directory, port))
-                .data(directory)
-                .ready(ServerProcess.Readiness.port(port), Duration.ofSeconds(60))
-                .start();
-        return new DynamoDbLocal(server, port);
+        return new DynamoDbLocal(launcher(directory).start());
     }
 
-    private static List<String> command(Path directory, int port) {
-        List<String> command = new ArrayList<>();
-        if (Files.isExecutable(SETPRIV)) {
-            command.addAll(List.of(SETPRIV.toString(), "--pdeathsig", "KILL"));
-        }
-        command.addAll(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                JARS + "/*",
-                "software.amazon.dynamodb.services.local.main.ServerRunner",
-                "-sharedDb",
-                "-disableTelemetry",
-                "-port",
-                Integer.toString(port),
-                "-dbPath",
-                directory.toString()));
-        return command;
+    private static Launcher launcher(Path directory) {
+        return new DynamoDbLauncher(directory).options("-sharedDb");
     }
 
     static String version() {
-        try (DirectoryStream<Path> jars = Files.newDirectoryStream(JARS, "DynamoDBLocal-*.jar")) {
-            return jars.iterator().next().getFileName().toString().replaceAll("DynamoDBLocal-|\\.jar", "");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return DynamoDbLauncher.version();
     }
 
     InetSocketAddress address() {
@@ -142,18 +102,6 @@ final class DynamoDbLocal implements AutoCloseable {
                 .region(REGION)
                 .credentialsProvider(CREDENTIALS)
                 .endpointOverride(URI.create(endpoint()));
-    }
-
-    private void killAndDelete(Path directory) {
-        if (server.isRunning()) {
-            server.kill();
-        }
-        server.close();
-        try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     @Override

@@ -9,10 +9,11 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.leasehold.LeaseClock;
 import io.leasehold.ProviderSettings;
 import io.leasehold.kubernetes.ApiServer.Request;
+import io.leasehold.servers.KubernetesLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.spi.Deadline;
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 
 /** A real API server on loopback, and what its administrator does. */
 final class TestCluster implements AutoCloseable {
@@ -36,24 +36,15 @@ final class TestCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final Path directory;
-    private final int port = ServerProcess.freePort();
+    private final int port;
     private final ServerProcess process;
     private final AtomicInteger namespaces = new AtomicInteger();
 
     TestCluster(Path directory) {
         this.directory = directory;
-        List<String> command = Stream.of(
-                        Path.of("api-server").toAbsolutePath(),
-                        directory,
-                        port,
-                        ServerProcess.freePort(),
-                        ServerProcess.freePort())
-                .map(Object::toString)
-                .toList();
-        process = ServerProcess.builder("kubernetes", directory, command)
-                .data(directory.resolve("etcd"))
-                .ready(Readiness.prints("ready: "), PATIENCE)
-                .start();
+        RunningServer server = new KubernetesLauncher(directory).start();
+        port = server.port();
+        process = server.process();
     }
 
     ServerProcess process() {

@@ -1,5 +1,8 @@
 package io.leasehold.redis;
 
+import io.leasehold.servers.Launcher;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.Certificates;
 import io.leasehold.tck.ServerProcess;
 import io.lettuce.core.KillArgs;
@@ -19,11 +22,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Function;
 
 /** A redis-server of the test's own on a free port. */
@@ -34,16 +36,10 @@ final class RedisServer implements AutoCloseable {
     /** A server with this option speaks TLS on a second port. */
     static final String CERTIFICATE_OPTION = "--tls-cert-file";
 
-    /** A path in this variable, of another Redis or of Valkey, is used in place of the installed server. */
-    private static final String VARIABLE = "LEASEHOLD_REDIS_SERVER";
-
-    static final String PROGRAM =
-            Optional.ofNullable(System.getenv(VARIABLE)).orElseGet(() -> installed("redis-server"));
+    static final String PROGRAM = RedisLauncher.redis();
 
     /** Such as {@code redis-server 7.0.15}, as the program tells it. */
     static final String VERSION = version(PROGRAM);
-
-    private static final Duration START = Duration.ofSeconds(60);
 
     private final ServerProcess process;
     private final int port;
@@ -90,44 +86,25 @@ final class RedisServer implements AutoCloseable {
         return start(program, directory, options, Shim.in(directory).environment());
     }
 
-    /** By a file of settings, in which the server notes whose replica it is. */
     static RedisServer start(String program, Path directory, List<String> options, Map<String, String> environment) {
+        Launcher launcher = new RedisLauncher(directory, program)
+                .options("--enable-debug-command", "yes")
+                .options(options)
+                .environment(environment);
+        OptionalInt tlsPort = addTlsPort(launcher, options);
+        RunningServer server = launcher.start();
+        return new RedisServer(
+                server.process(), server.port(), tlsPort.orElse(server.port()), directory.resolve("data"));
+    }
+
+    /** Gives a server or a sentinel a second port if its options name a certificate. */
+    static OptionalInt addTlsPort(Launcher launcher, List<String> options) {
+        if (!options.contains(CERTIFICATE_OPTION)) {
+            return OptionalInt.empty();
+        }
         int port = ServerProcess.freePort();
-        Path data = directory.resolve("data");
-        create(data);
-        List<String> all = new ArrayList<>(List.of("--port", Integer.toString(port), "--bind", "127.0.0.1"));
-        all.addAll(List.of("--save", "\"\"", "--dir", data.toString(), "--enable-debug-command", "yes"));
-        all.addAll(options);
-        int announced = port;
-        if (options.contains(CERTIFICATE_OPTION)) {
-            announced = ServerProcess.freePort();
-            all.addAll(List.of("--tls-port", Integer.toString(announced)));
-        }
-        Path settings = directory.resolve("redis-" + port + ".conf");
-        write(settings, lines(all));
-        ServerProcess.Builder builder = ServerProcess.builder(
-                        "redis-" + port, directory, List.of(program, settings.toString()))
-                .data(data)
-                .ready(server -> answers(port), START);
-        environment.forEach(builder::environment);
-        return new RedisServer(builder.start(), port, announced, data);
-    }
-
-    /** Of {@code --name value} the line {@code name value}. */
-    static List<String> lines(List<String> options) {
-        List<String> lines = new ArrayList<>();
-        for (int i = 0; i < options.size(); i += 2) {
-            lines.add(options.get(i).substring(2) + " " + options.get(i + 1));
-        }
-        return lines;
-    }
-
-    static void write(Path file, List<String> lines) {
-        try {
-            Files.write(file, lines);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        launcher.options("--tls-port", Integer.toString(port));
+        return OptionalInt.of(port);
     }
 
     static void create(Path directory) {
@@ -138,30 +115,8 @@ final class RedisServer implements AutoCloseable {
         }
     }
 
-    /** A server, or with {@code --sentinel} a sentinel. */
-    static List<String> command(Path settings, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(PROGRAM, settings.toString()));
-        command.addAll(List.of(arguments));
-        return command;
-    }
-
     static String valkey() {
-        return installed("valkey-server", "valkey-server, or run build/install-servers provider-redis");
-    }
-
-    private static String installed(String program) {
-        return installed(program, "redis-server");
-    }
-
-    /** The program's path, or a failure that says how to install it. */
-    static String installed(String program, String packages) {
-        for (String directory : System.getenv().getOrDefault("PATH", "").split(":")) {
-            Path path = Path.of(directory, program);
-            if (Files.isExecutable(path)) {
-                return path.toString();
-            }
-        }
-        throw new AssertionError(program + " is not installed: apt-get install -y --no-install-recommends " + packages);
+        return RedisLauncher.valkey();
     }
 
     static String version(String program) {
@@ -173,10 +128,6 @@ final class RedisServer implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private static boolean answers(int port) {
-        return RespPing.answers(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     }
 
     ServerProcess process() {

@@ -1,5 +1,8 @@
 package io.leasehold.redis;
 
+import io.leasehold.servers.Launcher;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.ServerProcess;
 import io.lettuce.core.RedisClient;
@@ -11,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -75,30 +79,19 @@ final class SentinelServers implements AutoCloseable {
     }
 
     private void startSentinel(Path directory, List<String> options) {
-        int port = ServerProcess.freePort();
-        int announced = port;
-        RedisServer.create(directory);
-        Path configuration = directory.resolve("sentinel.conf");
-        List<String> lines = new ArrayList<>(RedisServer.lines(options));
-        if (options.contains(RedisServer.CERTIFICATE_OPTION)) {
-            announced = ServerProcess.freePort();
-            lines.add("tls-port " + announced);
-        }
-        lines.addAll(List.of(
-                "port " + port,
-                "bind 127.0.0.1",
-                "dir " + directory,
-                "sentinel monitor " + MASTER + " 127.0.0.1 " + servers.get(0).announced() + " 2",
-                "sentinel down-after-milliseconds " + MASTER + " " + downAfter.toMillis(),
-                "sentinel failover-timeout " + MASTER + " 2000",
-                "sentinel parallel-syncs " + MASTER + " 2"));
-        RedisServer.write(configuration, lines);
-        sentinels.add(
-                ServerProcess.builder("sentinel-" + port, directory, RedisServer.command(configuration, "--sentinel"))
-                        .ready(ServerProcess.Readiness.port(port), SETTLED)
-                        .start());
-        sentinelPorts.add(port);
-        announcedPorts.add(announced);
+        Launcher launcher = RedisLauncher.sentinel(directory)
+                .options(options)
+                .options(
+                        "--sentinel",
+                        "monitor " + MASTER + " 127.0.0.1 " + servers.get(0).announced() + " 2")
+                .options("--sentinel", "down-after-milliseconds " + MASTER + " " + downAfter.toMillis())
+                .options("--sentinel", "failover-timeout " + MASTER + " 2000")
+                .options("--sentinel", "parallel-syncs " + MASTER + " 2");
+        OptionalInt tlsPort = RedisServer.addTlsPort(launcher, options);
+        RunningServer sentinel = launcher.start();
+        sentinels.add(sentinel.process());
+        sentinelPorts.add(sentinel.port());
+        announcedPorts.add(tlsPort.orElse(sentinel.port()));
     }
 
     static void await(String what, BooleanSupplier condition) {

@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.servers.Programs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -62,7 +63,7 @@ final class Shim {
         library.toFile().deleteOnExit();
         source.toFile().deleteOnExit();
         run(List.of(
-                RedisServer.installed("gcc", "gcc libc6-dev"),
+                Programs.ofDebian("gcc", "gcc libc6-dev"),
                 "-O2",
                 "-shared",
                 "-fPIC",

@@ -1,13 +1,11 @@
 package io.leasehold.s3;
 
+import io.leasehold.servers.MinioLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import java.util.function.UnaryOperator;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -15,26 +13,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 /** MinIO with a bucket {@code test}. Of several writes with one condition, it applies one. */
 record S3Server(ServerProcess process, int port) implements AutoCloseable {
 
-    private static final String RUN = """
-            if ! command -v minio >/dev/null; then
-              echo 'minio is not installed. Put it on the PATH: it is in the package minio-server of conda-forge'
-              exit 69
-            fi
-            exec minio server "$@"
-            """;
-
     static S3Server start(Path directory) throws IOException {
-        Path data = directory.resolve("data");
-        Path unused = Files.createDirectories(data.resolve("test")); // each directory is a bucket
-        int port = ServerProcess.freePort();
-        List<String> command = List.of("sh", "-c", RUN, "minio", "--address=127.0.0.1:" + port, data.toString());
-        return new S3Server(
-                ServerProcess.builder("minio", directory, command)
-                        .environment("MINIO_ROOT_USER", "local")
-                        .environment("MINIO_ROOT_PASSWORD", "localsecret")
-                        .ready(Readiness.prints("API: "), Duration.ofSeconds(60))
-                        .start(),
-                port);
+        RunningServer server = new MinioLauncher(directory, "test").start();
+        return new S3Server(server.process(), server.port());
     }
 
     /** The bucket, through this port. */

@@ -29,11 +29,10 @@ final class Opened {
         if (shared == null) {
             try {
                 Path directory = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "zookeeper-");
-                shared = TestServer.start(directory.toAbsolutePath());
+                shared = TestServer.startShared(directory);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            Runtime.getRuntime().addShutdownHook(new Thread(shared::close));
         }
         return shared;
     }

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A server under test as a process of its own: started and ready, stopped and continued by signals, killed, restarted with its
  * data, and given back an older copy of them. What it prints goes to a log file, whose end is part of every failure's message.
+ * The file is {@code NAME.log}. At a restart it is renamed to {@code NAME.1.log}, at the next to {@code NAME.2.log}, and so on.
  *
  * <p>For POSIX systems. Not thread-safe, except that {@link #pid()} and {@link #logTail()} may be called from any thread.
  */
@@ -95,6 +96,7 @@ public final class ServerProcess implements AutoCloseable {
         if (isRunning()) {
             throw new IllegalStateException(setup.name + " is running already, as process " + pid());
         }
+        setLogAside();
         ProcessBuilder builder = new ProcessBuilder(setup.command)
                 .directory(setup.directory.toFile())
                 .redirectErrorStream(true)
@@ -102,6 +104,15 @@ public final class ServerProcess implements AutoCloseable {
         builder.environment().putAll(setup.environment);
         process = Kit.unchecked(builder::start);
         awaitReady();
+    }
+
+    private void setLogAside() {
+        for (int number = 1; Files.exists(log); number++) {
+            Path earlier = log.resolveSibling(setup.name + "." + number + ".log");
+            if (!Files.exists(earlier)) {
+                Kit.unchecked(() -> Files.move(log, earlier));
+            }
+        }
     }
 
     private void awaitReady() {
@@ -292,7 +303,13 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private String log() {
-        return Files.exists(log) ? Kit.unchecked(() -> Files.readString(log, StandardCharsets.ISO_8859_1)) : "";
+        try {
+            return Files.readString(log, StandardCharsets.ISO_8859_1);
+        } catch (NoSuchFileException e) {
+            return ""; // another thread restarts the server, or its directory is gone
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** {@return the last 40 lines that it printed since it was started last} */

@@ -75,6 +75,21 @@ class ServerProcessTest {
     }
 
     @Test
+    void keepsWhatItPrintedBeforeARestartButShowsOnlyTheLastStart() {
+        String script = "echo start >> starts; echo \"start $(grep -c . starts) is ready\"; exec sleep 600";
+        try (ServerProcess server = ServerProcess.builder("talker", directory, List.of("sh", "-c", script))
+                .ready(Readiness.prints("is ready"), SOON)
+                .start()) {
+            server.restart();
+            server.killAndRestart();
+            assertThat(server.logTail()).isEqualTo("start 3 is ready");
+        }
+        assertThat(directory.resolve("talker.1.log")).hasContent("start 1 is ready");
+        assertThat(directory.resolve("talker.2.log")).hasContent("start 2 is ready");
+        assertThat(directory.resolve("talker.log")).hasContent("start 3 is ready");
+    }
+
+    @Test
     void putsBackAnOlderCopyOfItsData() throws IOException {
         try (ServerProcess server = counting().start()) {
             server.copyData();

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.FencingToken;
+import io.leasehold.servers.KubernetesLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
@@ -14,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,17 +35,7 @@ class KubernetesLeaderTest {
 
     @Test
     void onePodLeadsWithTheRoleAndTheOtherFollowsIt() throws Exception {
-        List<String> command = Stream.of(
-                        Path.of("../../provider-kubernetes/api-server").toAbsolutePath(),
-                        ".",
-                        port,
-                        ServerProcess.freePort(),
-                        ServerProcess.freePort())
-                .map(Object::toString)
-                .toList();
-        try (ServerProcess unused = ServerProcess.builder("kubernetes", directory, command)
-                .ready(Readiness.prints("ready: "), LONG)
-                .start()) {
+        try (RunningServer unused = new KubernetesLauncher(directory).port(port).start()) {
             kubectl("create", "namespace", "jobs");
             kubectl("label", "namespace", "jobs", "pod-security.kubernetes.io/warn=restricted");
             kubectl(

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.examples.support.Child;
 import io.leasehold.examples.support.Children;
-import io.leasehold.examples.support.TemporaryPostgres;
 import io.leasehold.fencing.JdbcFencingGate;
+import io.leasehold.servers.PostgresLauncher;
+import io.leasehold.servers.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -42,7 +43,7 @@ class PausedSingleWriterTest {
         POSTGRESQL
     }
 
-    private static TemporaryPostgres postgres;
+    private static RunningServer postgres;
 
     @TempDir
     private Path directory;
@@ -55,8 +56,8 @@ class PausedSingleWriterTest {
     private List<Child> both;
 
     @BeforeAll
-    static void startServer() throws IOException {
-        postgres = TemporaryPostgres.start();
+    static void startServer(@TempDir Path ofServer) throws IOException {
+        postgres = new PostgresLauncher(ofServer).start();
     }
 
     @AfterAll
@@ -100,7 +101,7 @@ class PausedSingleWriterTest {
         boolean isSqlite = database == Database.SQLITE;
         url = isSqlite
                 ? "jdbc:sqlite:" + directory.resolve("journal.db") + "?journal_mode=WAL&busy_timeout=120000"
-                : postgres.url();
+                : postgres.uri();
         try (Connection connection = DriverManager.getConnection(url);
                 Statement sql = connection.createStatement()) {
             sql.execute("DROP TABLE IF EXISTS journal");

@@ -2,6 +2,7 @@ package io.leasehold.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.servers.Programs;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +15,7 @@ class AlertTimesTest {
     @ValueSource(strings = {"alert-times.yml", "raft-alert-times.yml"})
     void eachAlertBeginsAndEndsInTime(String times) throws Exception {
         Process promtool = new ProcessBuilder(
-                        PrometheusServer.installed("promtool"), "test", "rules", "src/test/resources/" + times)
+                        Programs.ofDebian("promtool", "prometheus"), "test", "rules", "src/test/resources/" + times)
                 .redirectErrorStream(true)
                 .start();
         String printed = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

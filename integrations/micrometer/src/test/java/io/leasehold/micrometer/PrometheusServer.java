@@ -3,8 +3,9 @@ package io.leasehold.micrometer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.leasehold.servers.PrometheusLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,7 +19,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.StreamSupport;
@@ -38,40 +38,17 @@ final class PrometheusServer implements AutoCloseable {
 
     /** With these rules; the directory is empty. */
     static PrometheusServer start(Path directory, PrometheusMeterRegistry registry, String rules) throws IOException {
-        String program = installed("prometheus");
         HttpServer target = serve(registry);
         Files.writeString(directory.resolve("rules.yml"), rules);
-        Files.writeString(directory.resolve("prometheus.yml"), """
+        String configuration = """
                 global: {scrape_interval: 500ms, evaluation_interval: 500ms}
                 rule_files: [rules.yml]
                 scrape_configs:
                   - job_name: application
                     static_configs: [{targets: ['127.0.0.1:%d']}]
-                """.formatted(
-                        target.getAddress().getPort()));
-        int port = ServerProcess.freePort();
-        ServerProcess process = ServerProcess.builder(
-                        "prometheus",
-                        directory,
-                        List.of(
-                                program,
-                                "--config.file=prometheus.yml",
-                                "--storage.tsdb.path=data",
-                                "--web.listen-address=127.0.0.1:" + port))
-                .ready(Readiness.prints("Server is ready to receive web requests"), Duration.ofSeconds(60))
-                .start();
-        return new PrometheusServer(target, process, URI.create("http://127.0.0.1:" + port + "/api/v1/"));
-    }
-
-    /** The path of a program of the Debian package. */
-    static String installed(String program) {
-        return List.of(System.getenv().getOrDefault("PATH", "").split(":")).stream()
-                .map(directory -> Path.of(directory, program))
-                .filter(Files::isExecutable)
-                .findFirst()
-                .orElseThrow(() -> new IllegalStateException(
-                        program + " is not installed; run: apt-get install -y --no-install-recommends prometheus"))
-                .toString();
+                """.formatted(target.getAddress().getPort());
+        RunningServer server = new PrometheusLauncher(directory, configuration).start();
+        return new PrometheusServer(target, server.process(), URI.create(server.uri() + "/api/v1/"));
     }
 
     private static HttpServer serve(PrometheusMeterRegistry registry) throws IOException {

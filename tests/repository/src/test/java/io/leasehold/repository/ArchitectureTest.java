@@ -83,6 +83,7 @@ class ArchitectureTest {
 
     private static final JavaClasses OURS = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
+            .withImportOption(location -> !location.contains("/io/leasehold/servers/")) // only tests use it
             .importPackages(ROOT);
 
     @TestFactory

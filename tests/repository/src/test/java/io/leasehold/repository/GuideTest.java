@@ -80,7 +80,7 @@ class GuideTest {
                                 .collect(Collectors.joining(" "))
                         + " \"$@\"\n");
         assertThat(leasehold.toFile().setExecutable(true)).isTrue();
-        Path output = directory.resolve("output");
+        Path output = directory.resolve("shown.log");
         ProcessBuilder shell = new ProcessBuilder(
                         "../../build/shown", "--in", directory.toString(), "docs/guide/" + chapter.getFileName())
                 .redirectErrorStream(true)

@@ -9,9 +9,10 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.examples.support.Child;
 import io.leasehold.examples.support.Children;
-import io.leasehold.examples.support.TemporaryPostgres;
 import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.recipe.Partitions;
+import io.leasehold.servers.PostgresLauncher;
+import io.leasehold.servers.RunningServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -62,13 +63,13 @@ class OutboxTest {
     private final ExecutorService background = Executors.newSingleThreadExecutor();
     private final List<Child> workers = new ArrayList<>();
     private volatile boolean isProducing = true;
-    private TemporaryPostgres postgres;
+    private RunningServer postgres;
     private Connection database;
 
     @BeforeEach
-    void startServer() throws Exception {
-        postgres = TemporaryPostgres.start();
-        database = DriverManager.getConnection(postgres.url());
+    void startServer(@TempDir Path ofServer) throws Exception {
+        postgres = new PostgresLauncher(ofServer).start();
+        database = DriverManager.getConnection(postgres.uri());
     }
 
     @AfterEach
@@ -80,8 +81,8 @@ class OutboxTest {
 
     @Test
     void twoProgramsShareThePartitionsAndOneGoesOnWhenTheOtherEnds() throws Exception {
-        Child first = children.start(directory, Outbox.class, postgres.url());
-        Child second = children.start(directory, Outbox.class, postgres.url());
+        Child first = children.start(directory, Outbox.class, postgres.uri());
+        Child second = children.start(directory, Outbox.class, postgres.uri());
         first.awaitLine("owns 32 partitions");
         second.awaitLine("owns 32 partitions");
 
@@ -104,7 +105,7 @@ class OutboxTest {
         List<Event> events = new ArrayList<>();
         Collections.nCopies(ROUNDS, List.of(Event.values())).forEach(events::addAll);
         Collections.shuffle(events, random);
-        Outbox.createTables(postgres.url());
+        Outbox.createTables(postgres.uri());
         Future<Integer> produced = background.submit(this::produce);
 
         for (int number = 0; number < events.size(); number++) {
@@ -140,17 +141,17 @@ class OutboxTest {
     @Test
     @Tag("slow")
     void aWorkerThatDoesNotKnowOfItsSuccessorDeliversNothing() throws Exception {
-        Outbox.createTables(postgres.url());
+        Outbox.createTables(postgres.uri());
         try (LeaseClient leases = LeaseClient.open("local:overtaken");
                 Lease overtaken = leases.acquire("overtaken");
                 Lease current = leases.acquire("current");
-                Connection successor = DriverManager.getConnection(postgres.url())) {
+                Connection successor = DriverManager.getConnection(postgres.uri())) {
             successor.setAutoCommit(false);
             FencingToken higher = new FencingToken(overtaken.token().term() + 1, 1);
             JdbcFencingGate.on(successor)
                     .enter(new Fence(overtaken.key(), higher, current.fence().leaseId()));
             successor.commit();
-            Relay relay = new Relay(postgres.url(), Outbox.WORKERS.ttl(), Outbox::deliver);
+            Relay relay = new Relay(postgres.uri(), Outbox.WORKERS.ttl(), Outbox::deliver);
             relay.onAssigned(Partitions.partitionOf("a", OutboxTable.PARTITIONS), overtaken);
             relay.onAssigned(Partitions.partitionOf("b", OutboxTable.PARTITIONS), current);
             OutboxTable.add(database, "a", "stays");
@@ -168,7 +169,7 @@ class OutboxTest {
     /** Returns how many rows it has committed. */
     private int produce() throws Exception {
         int count = 0;
-        try (Connection connection = DriverManager.getConnection(postgres.url())) {
+        try (Connection connection = DriverManager.getConnection(postgres.uri())) {
             for (; isProducing; count++) {
                 OutboxTable.add(connection, "customer/" + count % KEYS, Integer.toString(count));
                 Thread.sleep(10);
@@ -179,7 +180,7 @@ class OutboxTest {
 
     /** Returns the open transaction of a row, after a row of its partition with a higher id was delivered. */
     private Connection addAndLetALaterRowOvertake(String key) throws SQLException {
-        Connection late = DriverManager.getConnection(postgres.url());
+        Connection late = DriverManager.getConnection(postgres.uri());
         late.setAutoCommit(false);
         OutboxTable.add(late, key, "lower id");
         OutboxTable.add(database, key, "higher id");
@@ -205,7 +206,7 @@ class OutboxTest {
     }
 
     private void join() throws Exception {
-        workers.add(children.start(directory, WorkerProcess.class, postgres.url()));
+        workers.add(children.start(directory, WorkerProcess.class, postgres.uri()));
     }
 
     private void kill(Child worker) throws Exception {

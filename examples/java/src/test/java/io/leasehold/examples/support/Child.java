@@ -3,7 +3,9 @@ package io.leasehold.examples.support;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.servers.FailureLogs;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,12 +26,14 @@ public final class Child {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Process process;
+    private final PrintStream log;
     private final Queue<String> lines = new ConcurrentLinkedQueue<>();
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private final Thread listener = new Thread(this::listen, "listener");
 
-    private Child(Process process) {
+    private Child(Process process, PrintStream log) {
         this.process = process;
+        this.log = log;
     }
 
     static Child start(Path directory, Class<?> program, String... arguments) throws IOException {
@@ -44,8 +48,9 @@ public final class Child {
                 System.getProperty("java.class.path"),
                 program.getName()));
         command.addAll(List.of(arguments));
+        PrintStream log = new PrintStream(Files.newOutputStream(FailureLogs.newLog(program.getSimpleName())), true);
         Child child =
-                new Child(new ProcessBuilder(command).redirectErrorStream(true).start());
+                new Child(new ProcessBuilder(command).redirectErrorStream(true).start(), log);
         child.listener.setDaemon(true);
         child.listener.start();
         return child;
@@ -60,13 +65,16 @@ public final class Child {
     }
 
     private void listen() {
-        process.inputReader().lines().forEach(line -> {
-            if (line.startsWith(Commands.ANSWER)) {
-                answers.add(line.substring(Commands.ANSWER.length()));
-            } else {
-                lines.add(line);
-            }
-        });
+        try (log) {
+            process.inputReader().lines().forEach(line -> {
+                log.println(line);
+                if (line.startsWith(Commands.ANSWER)) {
+                    answers.add(line.substring(Commands.ANSWER.length()));
+                } else {
+                    lines.add(line);
+                }
+            });
+        }
     }
 
     /** All that it has printed, except for its answers. */

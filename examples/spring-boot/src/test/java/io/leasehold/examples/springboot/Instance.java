@@ -3,8 +3,11 @@ package io.leasehold.examples.springboot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.servers.FailureLogs;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,11 +23,13 @@ final class Instance implements AutoCloseable {
             "--spring.autoconfigure.exclude=org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration";
 
     private final Process process;
+    private final PrintStream log;
     private final List<String> lines = new CopyOnWriteArrayList<>();
     private final Thread listener = new Thread(this::listen, "listener");
 
-    private Instance(Process process) {
+    private Instance(Process process, PrintStream log) {
         this.process = process;
+        this.log = log;
     }
 
     /** Returns at once. The application is configured by its arguments, such as {@code --leasehold.ttl=2s}. */
@@ -43,16 +48,20 @@ final class Instance implements AutoCloseable {
                                 application.getName()),
                         Stream.of(settings))
                 .toList();
+        PrintStream log = new PrintStream(Files.newOutputStream(FailureLogs.newLog(application.getSimpleName())), true);
         Instance instance = new Instance(
-                new ProcessBuilder(command).redirectErrorStream(true).start());
+                new ProcessBuilder(command).redirectErrorStream(true).start(), log);
         instance.listener.setDaemon(true);
         instance.listener.start();
         return instance;
     }
 
     private void listen() {
-        try {
-            process.inputReader().lines().forEach(lines::add);
+        try (log) {
+            process.inputReader().lines().forEach(line -> {
+                log.println(line);
+                lines.add(line);
+            });
         } catch (UncheckedIOException e) {
             lines.add("(killed)");
         }

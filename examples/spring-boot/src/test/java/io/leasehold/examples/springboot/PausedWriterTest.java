@@ -2,7 +2,8 @@ package io.leasehold.examples.springboot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.examples.support.TemporaryPostgres;
+import io.leasehold.servers.PostgresLauncher;
+import io.leasehold.servers.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -23,14 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("servers")
 class PausedWriterTest {
 
-    private static TemporaryPostgres server;
+    private static RunningServer server;
 
     @TempDir
     Path leases;
 
     @BeforeAll
-    static void startServer() throws IOException {
-        server = TemporaryPostgres.start();
+    static void startServer(@TempDir Path ofServer) throws IOException {
+        server = new PostgresLauncher(ofServer).start();
     }
 
     @AfterAll
@@ -40,7 +41,7 @@ class PausedWriterTest {
 
     @BeforeEach
     void createCounter() throws SQLException {
-        try (Connection connection = DriverManager.getConnection(server.url());
+        try (Connection connection = DriverManager.getConnection(server.uri());
                 Statement sql = connection.createStatement()) {
             sql.execute("DROP TABLE IF EXISTS counter");
             sql.execute("CREATE TABLE counter AS SELECT 0 AS number");
@@ -48,7 +49,7 @@ class PausedWriterTest {
     }
 
     private static int number() throws SQLException {
-        try (Connection connection = DriverManager.getConnection(server.url());
+        try (Connection connection = DriverManager.getConnection(server.uri());
                 Statement sql = connection.createStatement();
                 ResultSet result = sql.executeQuery("SELECT number FROM counter")) {
             result.next();
@@ -87,7 +88,7 @@ class PausedWriterTest {
         Stream<String> common = Stream.of(
                 "--leasehold.uri=" + leases.toUri(),
                 "--leasehold.ttl=2s",
-                "--spring.datasource.url=" + server.url(),
+                "--spring.datasource.url=" + server.uri(),
                 "--spring.datasource.hikari.auto-commit=false"); // as Hibernate's guide advises
         return Instance.start(
                 Counter.class, Stream.concat(common, Stream.of(settings)).toArray(String[]::new));

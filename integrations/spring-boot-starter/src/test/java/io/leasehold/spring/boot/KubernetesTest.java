@@ -3,14 +3,12 @@ package io.leasehold.spring.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.LeaseClient;
+import io.leasehold.servers.KubernetesLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.spring.Leased;
-import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,21 +30,13 @@ class KubernetesTest {
 
     @Test
     void aMethodRunsUnderALeaseWithTheCertificateOfAnSslBundle(@TempDir Path directory) {
-        List<String> command = Stream.concat(
-                        Stream.of(
-                                Path.of("../../provider-kubernetes/api-server").toAbsolutePath(), "."),
-                        Stream.generate(ServerProcess::freePort).limit(3))
-                .map(Object::toString)
-                .toList();
-        try (ServerProcess unused = ServerProcess.builder("kubernetes", directory, command)
-                .ready(Readiness.prints("ready: "), Duration.ofMinutes(3))
-                .start()) {
+        try (RunningServer server = new KubernetesLauncher(directory).start()) {
             new ApplicationContextRunner()
                     .withConfiguration(
                             AutoConfigurations.of(LeaseholdAutoConfiguration.class, SslAutoConfiguration.class))
                     .withBean(Job.class)
                     .withPropertyValues(
-                            "leasehold.uri=kubernetes://127.0.0.1:" + command.get(2),
+                            "leasehold.uri=kubernetes://127.0.0.1:" + server.port(),
                             "leasehold.settings.token-file=" + directory.resolve("token"),
                             "leasehold.ssl.bundle=cluster",
                             "spring.ssl.bundle.pem.cluster.truststore.certificate=file:" + directory.resolve("ca.crt"))

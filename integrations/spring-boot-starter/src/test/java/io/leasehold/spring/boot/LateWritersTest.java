@@ -10,7 +10,9 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.JdbcFencingGate;
-import java.io.IOException;
+import io.leasehold.servers.InnoDbLauncher;
+import io.leasehold.servers.PostgresLauncher;
+import io.leasehold.servers.RunningServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -47,7 +49,7 @@ class LateWritersTest {
 
     private static final AtomicInteger ACCOUNTS = new AtomicInteger();
 
-    private static SqlServer server;
+    private static RunningServer server;
     private static Bank one;
     private static Bank two;
 
@@ -55,10 +57,11 @@ class LateWritersTest {
     String program;
 
     @BeforeParameterizedClassInvocation
-    static void start(String program, @TempDir Path directory) throws IOException {
-        server = SqlServer.start(program, directory);
-        one = new Bank(server.url(), true);
-        two = new Bank(server.url(), true);
+    static void start(String program, @TempDir Path directory) {
+        server = (program.equals("postgres") ? new PostgresLauncher(directory) : new InnoDbLauncher(directory, program))
+                .start();
+        one = new Bank(server.uri(), true);
+        two = new Bank(server.uri(), true);
         one.sql().execute("CREATE TABLE account (id INT PRIMARY KEY, balance INT)");
         one.sql().execute("CREATE TABLE booking (account INT, who VARCHAR(9))");
     }
@@ -230,8 +233,8 @@ class LateWritersTest {
     /** The control. */
     @Test
     void withoutFencingEachShapeShowsBoth() {
-        try (Bank first = new Bank(server.url(), false);
-                Bank successor = new Bank(server.url(), false)) {
+        try (Bank first = new Bank(server.uri(), false);
+                Bank successor = new Bank(server.uri(), false)) {
             assertThat(cases())
                     .filteredOn(played -> played.pause == Pause.AFTER_THE_READ && !played.usesJpa)
                     .allSatisfy(played -> assertThat(play(played, first, successor))
@@ -287,7 +290,7 @@ class LateWritersTest {
     @Test
     void aWaitForTheGateHasALimit() throws Exception {
         int account = openAccount();
-        try (Connection old = DriverManager.getConnection(server.url())) {
+        try (Connection old = DriverManager.getConnection(server.uri())) {
             old.setAutoCommit(false);
             try (Lease lease = two.bean(LeaseClient.class).acquire("account/" + account)) {
                 JdbcFencingGate.on(old).enter(lease.fence());

@@ -1,11 +1,12 @@
 package io.leasehold.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderOpener;
 import io.leasehold.redis.RedisLeases;
+import io.leasehold.servers.RedisLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.Certificates;
 import io.leasehold.tck.ServerProcess;
 import io.lettuce.core.ClientOptions;
@@ -14,7 +15,6 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -29,42 +29,25 @@ import org.springframework.context.annotation.Bean;
 @Tag("servers")
 class RedisTest {
 
-    private static final int PORT = ServerProcess.freePort();
     private static final int TLS_PORT = ServerProcess.freePort();
 
     @TempDir
     private static Path directory;
 
     private static Certificates certificates;
-    private static ServerProcess server;
+    private static RunningServer server;
 
     private final ApplicationContextRunner application = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class, SslAutoConfiguration.class));
 
     @BeforeAll
     static void start() {
-        assertThatCode(() -> new ProcessBuilder("redis-server", "--version").start())
-                .as("apt-get install redis-server")
-                .doesNotThrowAnyException();
         certificates = Certificates.in(directory);
         String own = certificates.issue("server").toString();
-        List<String> command = List.of(
-                "redis-server",
-                "--port",
-                "" + PORT,
-                "--bind",
-                "127.0.0.1",
-                "--save",
-                "",
-                "--tls-port",
-                "" + TLS_PORT,
-                "--tls-cert-file",
-                own,
-                "--tls-key-file",
-                own,
-                "--tls-ca-cert-file",
-                "" + certificates.authority());
-        server = ServerProcess.builder("redis", directory, command).start();
+        server = new RedisLauncher(directory)
+                .options("--tls-port", "" + TLS_PORT, "--tls-cert-file", own, "--tls-key-file", own)
+                .options("--tls-ca-cert-file", "" + certificates.authority())
+                .start();
     }
 
     @AfterAll
@@ -102,7 +85,7 @@ class RedisTest {
 
         @Bean
         RedisURI redisUri() {
-            return RedisURI.create("127.0.0.1", PORT);
+            return RedisURI.create("127.0.0.1", server.port());
         }
 
         @Bean
