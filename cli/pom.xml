@@ -20,6 +20,8 @@
     <!-- A command, not a library. People download it by itself. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- Its tests mostly wait for processes. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

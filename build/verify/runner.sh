@@ -57,6 +57,7 @@ row() {
 failures_of() {
   printf '\nverify: %s failed; its whole output is in target/verify/%s.log\n' "$1" "$1"
   awk '
+    /^The logs of .* are in / { print; found = 1; next }
     /<<< (FAILURE|ERROR)!$/ { left = 15 }
     /^\[ERROR\] (Failed to execute goal|verify:)/ { left = 5 }
     /^\[INFO\]/ { left = 0 }

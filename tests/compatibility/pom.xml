@@ -74,6 +74,11 @@
       <artifactId>sqlite-jdbc</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tests-servers</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For a ZooKeeper server. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>

@@ -22,6 +22,8 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
+    <!-- The 200 seeds are one test. It needs minutes of processor time, which it shares with another module. -->
+    <test.timeout>20m</test.timeout>
   </properties>
 
   <dependencies>

@@ -29,7 +29,8 @@ class Baseline {
         for (Surface surface : Surface.values()) {
             before.put(surface, Files.readAllLines(surface.baseline()));
         }
-        Build.run(new Build(testsWithReleasedClasses()).java(Surface.class.getName())).requireSuccess();
+        Build.run(new Build(testsWithReleasedClasses()).java(Surface.class.getName()))
+                .requireSuccess();
         for (Surface surface : Surface.values()) {
             assertThat(Surface.breaks(before.get(surface), Files.readAllLines(surface.baseline())))
                     .as("what this commit breaks of the former %s", surface.baseline())
@@ -55,7 +56,8 @@ class Baseline {
     }
 
     static String[] stores() {
-        return System.getProperty("leasehold.stores", String.join(",", Store.NAMES)).split(",");
+        return System.getProperty("leasehold.stores", String.join(",", Store.NAMES))
+                .split(",");
     }
 
     @ParameterizedTest
@@ -86,7 +88,8 @@ class Baseline {
             keepHistory(release, saved);
             Zip.save(saved.resolve(GateScenario.LARGE), saved.resolve(Sample.LARGE_GATE));
         }
-        for (String scratch : List.of("history", GateScenario.LARGE, GateScenario.PLAIN + ".lock", GateScenario.PRUNED + ".lock")) {
+        for (String scratch :
+                List.of("history", GateScenario.LARGE, GateScenario.PLAIN + ".lock", GateScenario.PRUNED + ".lock")) {
             FileSystemUtils.deleteRecursively(saved.resolve(scratch));
         }
     }
@@ -94,7 +97,8 @@ class Baseline {
     /** The release's command comes first, with the drivers that it was released with. The rest adds its integrations, Spring and the scenario. */
     private void play(Build release, String part, String uri, Path saved) throws Exception {
         Build withScenario = new Build(release.classPath() + File.pathSeparator + testsWithReleasedClasses());
-        Build.run(withScenario.java(Scenario.class.getName(), part, uri, saved.toString())).requireSuccess();
+        Build.run(withScenario.java(Scenario.class.getName(), part, uri, saved.toString()))
+                .requireSuccess();
     }
 
     private static void keepHistory(Build release, Path saved) throws Exception {

@@ -2,7 +2,7 @@ package io.leasehold.compatibility;
 
 import static java.util.stream.Collectors.toMap;
 
-import io.leasehold.tck.ServerProcess.Readiness;
+import io.leasehold.servers.DynamoDbLauncher;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,8 +18,6 @@ import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
 /** DynamoDB Local, which the build of the provider fetches. */
 final class DynamoDbStore extends EntryStore {
 
-    private static final Path JARS =
-            Path.of("../../provider-dynamodb/target/dynamodb-local").toAbsolutePath();
     private static final String TABLE = "leases";
     private static final String KEY = "pk";
 
@@ -31,16 +29,7 @@ final class DynamoDbStore extends EntryStore {
 
     @Override
     public String start() {
-        run(server(
-                Readiness.port(port),
-                new Build(JARS + "/*")
-                        .java(
-                                "software.amazon.dynamodb.services.local.main.ServerRunner",
-                                "-inMemory",
-                                "-sharedDb",
-                                "-disableTelemetry",
-                                "-port",
-                                "" + port)));
+        run(new DynamoDbLauncher(work).options("-inMemory", "-sharedDb"));
         try (DynamoDbClient client = client()) {
             client.createTable(table -> table.tableName(TABLE)
                     .billingMode(BillingMode.PAY_PER_REQUEST)
@@ -83,7 +72,8 @@ final class DynamoDbStore extends EntryStore {
     void clear() {
         try (DynamoDbClient client = client()) {
             for (Entry entry : read()) {
-                client.deleteItem(delete -> delete.tableName(TABLE).key(Map.of(KEY, AttributeValue.fromS(entry.name()))));
+                client.deleteItem(
+                        delete -> delete.tableName(TABLE).key(Map.of(KEY, AttributeValue.fromS(entry.name()))));
             }
         }
     }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.leasehold.servers.Launcher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -58,12 +58,11 @@ abstract class EntryStore implements Store {
 
     abstract void clear() throws Exception;
 
-    final ServerProcess.Builder server(Readiness ready, List<String> command) {
-        return ServerProcess.builder(getClass().getSimpleName(), work, command).ready(ready, Duration.ofMinutes(1));
-    }
-
-    final void run(ServerProcess.Builder builder) {
-        server = builder.start();
+    /** Starts the server on {@link #port}, and returns the launcher's URI for it. */
+    final String run(Launcher launcher) {
+        RunningServer started = launcher.port(port).start();
+        server = started.process();
+        return started.uri();
     }
 
     @Override

@@ -6,8 +6,7 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.GetOption;
-import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
+import io.leasehold.servers.EtcdLauncher;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -26,19 +25,8 @@ final class EtcdStore extends EntryStore {
 
     @Override
     public String start() {
-        run(server(
-                Readiness.prints("serving client traffic"),
-                List.of(
-                        "etcd",
-                        "--name=n1",
-                        "--listen-client-urls=" + url,
-                        "--advertise-client-urls=" + url,
-                        "--listen-peer-urls=http://127.0.0.1:" + ServerProcess.freePort(),
-                        "--initial-advertise-peer-urls=" + PEER,
-                        "--initial-cluster=n1=" + PEER,
-                        "--logger=zap",
-                        "--log-outputs=stdout")));
-        return "etcd://127.0.0.1:" + port;
+        return run(new EtcdLauncher(work)
+                .options("--initial-advertise-peer-urls=" + PEER, "--initial-cluster=n1=" + PEER));
     }
 
     @Override
@@ -59,7 +47,9 @@ final class EtcdStore extends EntryStore {
     @Override
     void clear() throws Exception {
         try (Client client = Client.builder().endpoints(url).build()) {
-            client.getKVClient().delete(ALL, DeleteOption.builder().withRange(ALL).build()).get();
+            client.getKVClient()
+                    .delete(ALL, DeleteOption.builder().withRange(ALL).build())
+                    .get();
         }
     }
 

@@ -82,13 +82,15 @@ class JavaSurfaceTest {
                 .singleElement(STRING)
                 .startsWith(type + " is a new public type")
                 .contains("add this name to", "new-types.txt");
-        assertThat(NewTypes.problems(before, now, List.of("# a comment", "", type))).isEmpty();
+        assertThat(NewTypes.problems(before, now, List.of("# a comment", "", type)))
+                .isEmpty();
     }
 
     @Test
     void hiddenTypesAndNewMembersNeedNoEntry() throws Exception {
         List<String> today = surface("public class A { public void m() {} class B {} } class C { public class D {} }");
-        assertThat(NewTypes.problems(surface("public class A {}"), today, NewTypes.EMPTY)).isEmpty();
+        assertThat(NewTypes.problems(surface("public class A {}"), today, NewTypes.EMPTY))
+                .isEmpty();
     }
 
     @ParameterizedTest

@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.leasehold.tck.ServerProcess;
-import io.leasehold.tck.ServerProcess.Readiness;
+import io.leasehold.servers.KubernetesLauncher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** The Leases of one namespace, without what the server makes anew when a backup is restored. */
 final class KubernetesStore extends EntryStore {
@@ -26,13 +24,7 @@ final class KubernetesStore extends EntryStore {
 
     @Override
     public String start() {
-        Path script = Path.of("../../provider-kubernetes/api-server").toAbsolutePath();
-        List<String> command = Stream.of(script, work, port, ServerProcess.freePort(), ServerProcess.freePort())
-                .map(Object::toString)
-                .toList();
-        run(server(Readiness.prints("ready: "), command));
-        return "kubernetes://127.0.0.1:%d/default?tls-ca=%s&token-file=%s"
-                .formatted(port, work.resolve("ca.crt"), work.resolve("token"));
+        return run(new KubernetesLauncher(work));
     }
 
     @Override

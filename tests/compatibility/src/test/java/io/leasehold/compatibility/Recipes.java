@@ -127,7 +127,7 @@ final class Recipes {
         assertThat(RecipeScenario.shedLock(client)).isEmpty();
         assertThat(ScheduledJobs.runOnce(client))
                 .containsOnlyKeys(ScheduledJobs.NAMES)
-                .allSatisfy((job, reason) ->
-                        assertThat(reason).as(job).isEqualTo(LeaseSkippedEvent.Reason.RUN_ELSEWHERE));
+                .allSatisfy(
+                        (job, reason) -> assertThat(reason).as(job).isEqualTo(LeaseSkippedEvent.Reason.RUN_ELSEWHERE));
     }
 }

@@ -2,7 +2,7 @@ package io.leasehold.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasehold.tck.ServerProcess.Readiness;
+import io.leasehold.servers.RedisLauncher;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import java.nio.file.Path;
@@ -18,10 +18,7 @@ final class RedisStore extends EntryStore {
 
     @Override
     public String start() {
-        run(server(
-                Readiness.prints("Ready to accept connections"),
-                List.of("redis-server", "--bind", "127.0.0.1", "--port", "" + port, "--save", "")));
-        return uri;
+        return run(new RedisLauncher(work));
     }
 
     @Override

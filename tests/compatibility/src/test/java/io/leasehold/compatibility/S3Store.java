@@ -1,9 +1,7 @@
 package io.leasehold.compatibility;
 
-import io.leasehold.tck.ServerProcess.Readiness;
-import java.io.IOException;
+import io.leasehold.servers.MinioLauncher;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -21,13 +19,8 @@ final class S3Store extends EntryStore {
     }
 
     @Override
-    public String start() throws IOException {
-        Files.createDirectories(work.resolve("data").resolve(BUCKET));
-        run(server(Readiness.prints("API: "), List.of("minio", "server", "--address=127.0.0.1:" + port, "data"))
-                .environment("MINIO_UPDATE", "off")
-                .environment("MINIO_ROOT_USER", System.getenv("AWS_ACCESS_KEY_ID"))
-                .environment("MINIO_ROOT_PASSWORD", System.getenv("AWS_SECRET_ACCESS_KEY")));
-        return "s3://" + BUCKET + "?endpoint=" + endpoint;
+    public String start() {
+        return run(new MinioLauncher(work, BUCKET));
     }
 
     private S3Client client() {
@@ -52,7 +45,8 @@ final class S3Store extends EntryStore {
     @Override
     void clear() {
         try (S3Client client = client()) {
-            read().forEach(entry -> client.deleteObject(delete -> delete.bucket(BUCKET).key(entry.name())));
+            read().forEach(entry ->
+                    client.deleteObject(delete -> delete.bucket(BUCKET).key(entry.name())));
         }
     }
 

@@ -60,7 +60,9 @@ final class Scenario {
             for (String key : List.of("orders", "b\u00fccher/\u6ce8\u6587 {a}%2F:\"x\"", "k".repeat(512))) {
                 fences.addAll(useTwice(client, key));
             }
-            Files.write(saved.resolve("fences.txt"), fences.stream().map(Fence::text).toList());
+            Files.write(
+                    saved.resolve("fences.txt"),
+                    fences.stream().map(Fence::text).toList());
             new GateScenario(client, fences).write(uri, saved);
             client.acquire(spec("term").term(5), TIMEOUT).close();
             client.admin().publishTerm("term", 7, TIMEOUT);

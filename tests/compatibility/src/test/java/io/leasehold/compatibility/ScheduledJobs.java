@@ -55,7 +55,8 @@ class ScheduledJobs {
         List<Runnable> tasks = new ArrayList<>();
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
             context.getBeanFactory().registerSingleton("leases", client);
-            context.registerBean(LeaseSpecs.class, () -> key -> Scenario.spec(key).latestTerm());
+            context.registerBean(
+                    LeaseSpecs.class, () -> key -> Scenario.spec(key).latestTerm());
             context.registerBean(LeasedPostProcessor.class, () -> {
                 LeasedPostProcessor leased = new LeasedPostProcessor(
                         context.getBeanProvider(LeaseClient.class), context.getBeanProvider(LeaseSpecs.class));

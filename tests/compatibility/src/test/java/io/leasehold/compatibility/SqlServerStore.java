@@ -1,23 +1,20 @@
 package io.leasehold.compatibility;
 
+import io.leasehold.servers.InnoDbLauncher;
+import io.leasehold.servers.Launcher;
+import io.leasehold.servers.PostgresLauncher;
 import io.leasehold.tck.ServerProcess;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 
-/** A database server, started by the script of the provider's tests. Its own dump program saves tables and rows. */
+/** A database server. Its own dump program saves tables and rows. */
 final class SqlServerStore implements Store {
 
     static final String DUMP = "dump.sql";
-
-    private static final Path SCRIPTS = Path.of("../../provider-jdbc/src/test/resources/io/leasehold/jdbc");
 
     enum Kind {
         POSTGRES(
@@ -53,22 +50,10 @@ final class SqlServerStore implements Store {
     }
 
     @Override
-    public String start() throws IOException {
-        String script = Files.readString(SCRIPTS.resolve(kind.name().toLowerCase(Locale.ROOT) + ".sh"));
-        List<String> command =
-                List.of("sh", "-c", script, work.resolve("data").toString(), "--port=" + port, kind.unicode);
-        server = ServerProcess.builder(kind.name(), work, command)
-                .ready(any -> answers(), Duration.ofMinutes(2))
-                .start();
+    public String start() {
+        Launcher launcher = kind == Kind.POSTGRES ? new PostgresLauncher(work) : new InnoDbLauncher(work, "mariadb");
+        server = launcher.port(port).options(kind.unicode).start().process();
         return url;
-    }
-
-    private boolean answers() {
-        try (Connection connection = DriverManager.getConnection(url)) {
-            return connection.isValid(5);
-        } catch (SQLException e) {
-            return false;
-        }
     }
 
     @Override

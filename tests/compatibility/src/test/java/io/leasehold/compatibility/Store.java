@@ -7,7 +7,17 @@ import java.util.List;
 interface Store extends AutoCloseable {
 
     List<String> NAMES = List.of(
-            "file", "raft", "h2", "postgresql", "mariadb", "redis", "etcd", "zookeeper", "dynamodb", "s3", "kubernetes");
+            "file",
+            "raft",
+            "h2",
+            "postgresql",
+            "mariadb",
+            "redis",
+            "etcd",
+            "zookeeper",
+            "dynamodb",
+            "s3",
+            "kubernetes");
 
     /** Starts it empty, and gives its URI. */
     String start() throws Exception;

@@ -101,8 +101,12 @@ class StoredDataTest {
         if (sample.hasPrunedGates()) {
             assertThat(client.inspect("forgotten")).isEmpty();
             LeaseRecord cleanup = client.inspect(LeaseAdmin.CLEANUP).orElseThrow();
-            assertThat(CleanupProgress.hasForgottenTerms(cleanup)).as("forgotten terms in %s", cleanup).isTrue();
-            assertThat(CleanupProgress.isDue(cleanup, Duration.ofDays(30), cleanup.acquiredAt())).as("due after %s", cleanup).isFalse();
+            assertThat(CleanupProgress.hasForgottenTerms(cleanup))
+                    .as("forgotten terms in %s", cleanup)
+                    .isTrue();
+            assertThat(CleanupProgress.isDue(cleanup, Duration.ofDays(30), cleanup.acquiredAt()))
+                    .as("due after %s", cleanup)
+                    .isFalse();
         }
     }
 
@@ -145,8 +149,7 @@ class StoredDataTest {
         requireAllFields(sample.records(Sample.LIST), Sample.byKey(list));
         if (sample.has(Sample.EXPORT)) {
             Path export = work.resolve(Sample.EXPORT);
-            Build.inThisJvm("export", "--provider", uri, export.toString())
-                    .requireSuccess();
+            Build.inThisJvm("export", "--provider", uri, export.toString()).requireSuccess();
             requireAllFields(sample.records(Sample.EXPORT), Sample.byKey(Files.readString(export)));
         }
     }

@@ -59,7 +59,8 @@ class StoredFilesTest {
     @ParameterizedTest
     @MethodSource("histories")
     void aHistoryGivesTheSameReport(Sample sample) throws Exception {
-        String report = Build.inThisJvm("check", "--json", sample.file(Sample.HISTORY).toString())
+        String report = Build.inThisJvm(
+                        "check", "--json", sample.file(Sample.HISTORY).toString())
                 .requireSuccess();
         JsonNode today = new ObjectMapper().readTree(report);
         JsonNode released =

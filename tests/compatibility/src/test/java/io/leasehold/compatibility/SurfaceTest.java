@@ -43,6 +43,7 @@ class SurfaceTest {
             released.addAll(Files.readAllLines(surface.baseline()));
             today.addAll(TODAY.get(surface));
         }
-        assertThat(NewTypes.problems(released, today, Files.readAllLines(NewTypes.FILE))).isEmpty();
+        assertThat(NewTypes.problems(released, today, Files.readAllLines(NewTypes.FILE)))
+                .isEmpty();
     }
 }

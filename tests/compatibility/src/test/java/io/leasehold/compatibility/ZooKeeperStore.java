@@ -1,8 +1,6 @@
 package io.leasehold.compatibility;
 
-import io.leasehold.tck.ServerProcess.Readiness;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.leasehold.servers.ZooKeeperLauncher;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +8,6 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.ZKUtil;
-import org.apache.zookeeper.server.ZooKeeperServerMain;
 
 final class ZooKeeperStore extends EntryStore {
 
@@ -19,22 +16,8 @@ final class ZooKeeperStore extends EntryStore {
     }
 
     @Override
-    public String start() throws IOException {
-        Path configuration = Files.writeString(work.resolve("zoo.cfg"), """
-                tickTime=2000
-                dataDir=./data
-                forceSync=no
-                admin.enableServer=false
-                clientPortAddress=127.0.0.1
-                clientPort=%d
-                """.formatted(port));
-        run(server(
-                Readiness.prints("ZooKeeper audit is disabled"), // the last line of its start
-                Build.TODAY.java(
-                        "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
-                        ZooKeeperServerMain.class.getName(),
-                        configuration.toString())));
-        return "zookeeper://127.0.0.1:" + port;
+    public String start() {
+        return run(new ZooKeeperLauncher(work).options("tickTime=2000", "minSessionTimeout=4000", "forceSync=no"));
     }
 
     private CuratorFramework connect() throws InterruptedException {
