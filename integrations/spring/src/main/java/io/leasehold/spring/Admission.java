@@ -1,20 +1,15 @@
 package io.leasehold.spring;
 
-import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
-import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.Permits;
+import io.leasehold.recipe.ScheduledJob;
 import io.leasehold.spring.LeaseSkippedEvent.Reason;
 import java.lang.reflect.Method;
-import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -25,23 +20,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
-/**
- * Decides whether a call of a {@link Leased} method runs, and acquires its lease.
- *
- * <p>The run of a firing notes it in a record, and keeps that taken for a moment. A cron job that has its key to itself uses the record of that key.
- * Any other firing has a record of its own, {@code KEY#JOB}, because the other users of the key would overwrite the note and be kept out by the hold.
- * So has a firing that runs under a permit.
- */
+/** Decides whether a call of a {@link Leased} method runs, and acquires its lease. A {@link ScheduledJob} decides for a firing. */
 final class Admission {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
-
-    // attributes of a record
-    private static final String FIRING = "firing";
-    private static final String JOB = "leasehold.job";
-    private static final String INSTANCE = "leasehold.instance";
 
     private final Supplier<LeaseClient> client;
     private final Supplier<LeaseSpecs> specs;
@@ -127,19 +110,19 @@ final class Admission {
             this.key = key;
         }
 
-        /** The same on all instances. */
-        private String job() {
+        /** Its name is the same on all instances. */
+        private ScheduledJob.Builder job(LeaseSpec spec) {
             Method leased = method.method();
-            return HexFormat.of()
-                    .toHexDigits((leased.getDeclaringClass().getName() + "." + leased.getName()).hashCode());
+            return ScheduledJob.builder(client.get(), spec)
+                    .name(leased.getDeclaringClass().getName() + "." + leased.getName());
         }
 
-        /** A cron job waits for another scheduled job, and knows it by the attribute. */
+        /** A cron job waits for another scheduled job, and knows it by the attributes. */
         private LeaseSpec spec() {
             LeaseSpec spec = method.spec(specs.get().of(key));
             spec = spec.atMostFor().or(() -> atMostFor).map(spec::atMostFor).orElse(spec);
             spec = method.isShortLived() && !isFiring ? spec.shortLived() : spec;
-            return method.hasPeriod() ? with(Map.of(JOB, job()), spec) : spec;
+            return method.hasPeriod() ? spec.attributes(job(spec).build().spec().attributes()) : spec;
         }
 
         private Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
@@ -159,84 +142,20 @@ final class Admission {
             if (isStopping) {
                 return skip(Reason.STOPPING);
             }
-            Map<String, String> last = attributesOf(key);
-            if (!last.containsKey(JOB) && isDone(firing, last)) {
-                return skip(Reason.RUN_ELSEWHERE);
+            ScheduledJob.Builder job =
+                    job(spec()).schedule(firing.schedule()).instance(instance).clock(clock);
+            boolean isAlone = isSoleCronJob(method);
+            if (!isAlone) {
+                job.sharingKey();
             }
             if (method.hasPermits()) {
-                return claim(firing) ? Optional.of(acquirePermit(firing)) : skip(Reason.RUN_ELSEWHERE);
+                job.permits(method.permits());
             }
-            if (isSoleCronJob(method)) {
-                return isDone(firing, last) && job().equals(last.get(JOB))
-                        ? skip(Reason.RUN_ELSEWHERE)
-                        : acquireAlone(method.hasSeveralCrons() ? firing.withoutNext() : firing);
-            }
-            return claim(firing) ? Optional.of(acquireAmongJobs(firing)) : skip(Reason.RUN_ELSEWHERE);
-        }
-
-        /** Waits only if other scheduled jobs may have the permits. */
-        private Lease acquirePermit(Firing firing) throws InterruptedException {
-            return acquire(
-                    with(Map.of(JOB, job(), FIRING, firing.time().toString()), spec()),
-                    isSoleCronJob(method) ? Duration.ZERO : firing.patience(clock.instant()));
-        }
-
-        private Optional<Lease> acquireAlone(Firing firing) throws InterruptedException {
-            try {
-                return Optional.of(client.get().acquire(noting(firing, spec()), Duration.ZERO));
-            } catch (LeaseHeldByOtherException e) {
-                if (isDone(firing, e.record().attributes())) {
-                    return skip(Reason.RUN_ELSEWHERE);
-                }
-                throw e;
-            }
-        }
-
-        /** Whether this instance runs the firing. It then runs each call that the firing makes. */
-        private boolean claim(Firing firing) throws InterruptedException {
-            String own = recordOfFirings(firing);
-            Map<String, String> last = attributesOf(own);
-            if (!isDone(firing, last)) {
-                LeaseSpec spec =
-                        LeaseSpec.of(own).ttl(spec().ttl()).latestTerm().waitOutDeadHolder();
-                try {
-                    client.get()
-                            .acquire(noting(firing, with(Map.of(INSTANCE, instance), spec)), Duration.ZERO)
-                            .close();
-                    return true;
-                } catch (LeaseHeldByOtherException e) {
-                    last = e.record().attributes();
-                    if (!isDone(firing, last)) {
-                        throw e;
-                    }
-                }
-            }
-            return instance.equals(last.get(INSTANCE));
-        }
-
-        /** One for each schedule, whose hold would keep out the firing of another. */
-        private String recordOfFirings(Firing firing) {
-            String suffix = "#" + HexFormat.of().toHexDigits((job() + firing.schedule()).hashCode());
-            byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-            return (bytes.length + suffix.length() <= LeaseSpec.MAX_KEY_BYTES ? key : UUID.nameUUIDFromBytes(bytes))
-                    + suffix;
-        }
-
-        /** Waits for another scheduled job, but not for an earlier run of this one, nor for anybody else. */
-        private Lease acquireAmongJobs(Firing firing) throws InterruptedException {
-            String time = firing.time().toString();
-            LeaseSpec spec = with(Map.of(JOB, job(), FIRING, time), spec());
-            try {
-                return client.get().acquire(spec, Duration.ZERO);
-            } catch (LeaseHeldByOtherException e) {
-                Map<String, String> holder = e.record().attributes();
-                boolean isEarlierRun = job().equals(holder.get(JOB))
-                        && !holder.getOrDefault(FIRING, time).equals(time);
-                if (!holder.containsKey(JOB) || isEarlierRun) {
-                    throw e;
-                }
-                return client.get().acquire(spec, firing.patience(clock.instant()));
-            }
+            // the next firing may come from another schedule, and must find the key free
+            boolean knowsNext = !isAlone || method.hasPermits() || !method.hasSeveralCrons();
+            return job.build()
+                    .acquire(firing.time(), knowsNext ? firing.next().orElse(null) : null)
+                    .or(() -> skip(Reason.RUN_ELSEWHERE));
         }
 
         private Optional<Lease> refused(LeaseHeldByOtherException refusal, boolean isFiring) {
@@ -244,8 +163,8 @@ final class Admission {
                 throw refusal;
             }
             boolean isSurprising = !method.waitFor().isZero() || LeaseScope.hasInherited(method.scopeOf(key));
-            LOG.atLevel(isSurprising ? Level.WARN : isFiring ? Level.INFO : Level.DEBUG)
-                    .log("{} is skipped: {}", method.method().getName(), refusal.getMessage());
+            Consumer<String> log = isSurprising ? LOG::warn : isFiring ? LOG::info : LOG::debug;
+            log.accept(method.method().getName() + " is skipped: " + refusal.getMessage());
             return skip(Reason.KEY_TAKEN);
         }
 
@@ -254,25 +173,5 @@ final class Admission {
             onSkip.accept(new LeaseSkippedEvent(key, method.method(), reason));
             return Optional.empty();
         }
-    }
-
-    private Map<String, String> attributesOf(String key) throws InterruptedException {
-        return client.get().inspect(key).map(LeaseRecord::attributes).orElse(Map.of());
-    }
-
-    private boolean isDone(Firing firing, Map<String, String> attributes) {
-        String last = attributes.get(FIRING);
-        return last != null && firing.isDoneAfter(Instant.parse(last), clock.instant());
-    }
-
-    private LeaseSpec noting(Firing firing, LeaseSpec spec) {
-        return with(Map.of(FIRING, firing.time().toString()), spec)
-                .minimumHold(Durations.max(spec.minimumHold(), firing.hold(clock.instant())));
-    }
-
-    private static LeaseSpec with(Map<String, String> more, LeaseSpec spec) {
-        Map<String, String> attributes = new HashMap<>(spec.attributes());
-        attributes.putAll(more);
-        return spec.attributes(attributes);
     }
 }

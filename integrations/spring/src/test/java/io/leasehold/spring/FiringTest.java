@@ -3,7 +3,6 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Clock;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -43,27 +42,10 @@ class FiringTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "0 0 2 * * *, 2026-12-23T01:00:00Z, PT10S",
-        "*/10 * * * * *, 2026-12-23T01:00:00Z, PT5S",
-        "*/10 * * * * *, 2026-12-23T01:00:08Z, PT1S", // the scheduler was busy with another job
-        "* * * * * *, 2026-12-23T01:00:00.300Z, PT0.5S"
-    })
-    void aRunLeavesTheKeyFreeForTheNextFiring(String expression, Instant now, Duration hold) {
-        assertThat(plannedAt("2026-12-23T00:59:59.500Z", cron(expression))
-                        .orElseThrow()
-                        .hold(now))
-                .isEqualTo(hold);
-    }
-
-    @Test
-    void aRunForAFiringIsEnoughUnlessItsClockWasWrong() {
-        Instant now = Instant.parse("2026-12-23T12:00:00Z");
-        Firing firing = new Firing(now, Optional.empty(), "", "");
-        assertThat(firing.isDoneAfter(now, now)).isTrue();
-        assertThat(firing.isDoneAfter(now.plusSeconds(59), now)).isTrue(); // by an instance whose clock is ahead
-        assertThat(firing.isDoneAfter(now.minusSeconds(60), now)).isFalse();
-        assertThat(firing.isDoneAfter(now.plusSeconds(3_600), now)).isFalse();
+    @CsvSource({"0 0 2 * * *, 2026-12-24T01:00:00Z", "*/10 * * * * *, 2026-12-23T01:00:10Z"})
+    void aFiringKnowsTheNextOne(String expression, Instant next) {
+        assertThat(plannedAt("2026-12-23T00:59:59.500Z", cron(expression)).flatMap(Firing::next))
+                .contains(next);
     }
 
     @Test

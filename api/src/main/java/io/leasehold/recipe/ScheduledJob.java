@@ -1,0 +1,349 @@
+package io.leasehold.recipe;
+
+import io.leasehold.Durations;
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets one of many instances do each scheduled run of a job, with any scheduler.
+ *
+ * <p>A plain lease is not enough for that: a short job has released it before the scheduler of the next instance fires, and runs again there. So
+ * each run notes its scheduled time in the key's record, and the other instances see that this run is done.
+ *
+ * <pre>{@code
+ * ScheduledJob report = ScheduledJob.of(leases, LeaseSpec.of("report"));
+ *
+ * // whenever the scheduler fires, on every instance:
+ * Optional<Lease> run = report.tryAcquire(scheduledTime);
+ * if (run.isPresent()) {
+ *     try (Lease lease = run.get()) {
+ *         writeReport(lease.fence());
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>A run counts as done when it begins. If it fails, or its instance dies, nobody repeats it. The clocks of the instances may differ by a minute.
+ * Each run keeps its key for at least half a second, and for up to ten seconds if the next run is known to be far enough away. An instance that is
+ * paused for longer than that in the middle of its call can repeat a run.
+ *
+ * <p>The calls block for their requests, and fail as {@link LeaseClient#tryAcquire(LeaseSpec)} does. They {@linkplain LeaseSpec#waitOutDeadHolder
+ * wait out a dead holder}. Immutable and thread-safe.
+ */
+public final class ScheduledJob {
+
+    // attributes of a record
+    private static final String JOB = "leasehold.job";
+    private static final String INSTANCE = "leasehold.instance";
+
+    /** A scheduler that counts on the monotonic clock can fire so long before the wall clock has reached the time. */
+    private static final Duration EARLIEST_START = Duration.ofSeconds(1);
+
+    private final LeaseClient client;
+    private final LeaseSpec spec;
+    private final String job;
+    private final String schedule;
+    private final boolean sharesKey;
+    private final int permits;
+    private final @Nullable String instance;
+    private final Supplier<Instant> clock;
+
+    private ScheduledJob(Builder builder) {
+        this.client = builder.client;
+        this.spec = withLastingRecord(builder.spec).waitOutDeadHolder();
+        this.job = hashOf(Objects.requireNonNullElse(builder.name, spec.key()));
+        this.schedule = builder.schedule;
+        this.sharesKey = builder.sharesKey;
+        this.permits = builder.permits;
+        this.instance = builder.instance;
+        this.clock = builder.clock;
+    }
+
+    /**
+     * Names a job that has its key to itself. Sends nothing.
+     *
+     * @param spec of the lease of each run. {@link LeaseSpec#shortLived} is ignored, because the record tells which run was the last
+     */
+    public static ScheduledJob of(LeaseClient client, LeaseSpec spec) {
+        return builder(client, spec).build();
+    }
+
+    /** Begins to describe a job that shares its key with others, or whose runs may overlap. */
+    public static Builder builder(LeaseClient client, LeaseSpec spec) {
+        return new Builder(client, spec);
+    }
+
+    /**
+     * Acquires the lease for a run, unless another instance has begun that run.
+     *
+     * @param scheduledTime the time that the schedule gives, and not the present time. It must be the same on all instances
+     * @return the lease, to be closed after the work. Empty if the run is done, or if somebody else holds the key, such as the previous run
+     */
+    public Optional<Lease> tryAcquire(Instant scheduledTime) throws InterruptedException {
+        return tryAcquire(new ScheduledRun(scheduledTime, Optional.empty()));
+    }
+
+    /**
+     * As {@link #tryAcquire(Instant)}, for a scheduler that does not tell the scheduled time. Time is divided into periods, counted from 1970 in
+     * UTC, and the first call in each gets the lease. A call in the last second of a period, or in the last tenth of a short one, belongs to the
+     * next, because schedulers can fire slightly early.
+     *
+     * @param period the time between two runs, at least one second
+     * @throws IllegalArgumentException if the period is shorter
+     */
+    public Optional<Lease> tryAcquireOncePer(Duration period) throws InterruptedException {
+        if (period.compareTo(Duration.ofSeconds(1)) < 0) {
+            throw new IllegalArgumentException("period is " + Durations.text(period) + "; the minimum is 1 s");
+        }
+        long now = clock.get()
+                .plus(Durations.min(EARLIEST_START, period.dividedBy(10)))
+                .toEpochMilli();
+        Instant start = Instant.ofEpochMilli(now - Math.floorMod(now, period.toMillis()));
+        return tryAcquire(new ScheduledRun(start, Optional.of(start.plus(period))));
+    }
+
+    private Optional<Lease> tryAcquire(ScheduledRun run) throws InterruptedException {
+        try {
+            return acquire(run);
+        } catch (LeaseHeldByOtherException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * As {@link #tryAcquire(Instant)}, but tells a run that is done from one that nobody can do.
+     *
+     * @param nextTime when the job is due again, if that is known. It limits how long the run keeps its key, and how long it waits for another job
+     * @return empty if another instance has begun this run
+     * @throws LeaseHeldByOtherException if the previous run or somebody else holds the key, so that this run is left out
+     */
+    public Optional<Lease> acquire(Instant scheduledTime, @Nullable Instant nextTime) throws InterruptedException {
+        return acquire(new ScheduledRun(scheduledTime, Optional.ofNullable(nextTime)));
+    }
+
+    /**
+     * A job that has its key to itself notes its runs in the record of that key. Any other job has a record of its own, {@code KEY#JOB}, because the
+     * other users of the key would overwrite the note and be kept out by the hold.
+     */
+    private Optional<Lease> acquire(ScheduledRun run) throws InterruptedException {
+        Map<String, String> last = attributesOf(spec.key());
+        boolean isDone = run.isNotedIn(last, clock.get());
+        if (isDone && !last.containsKey(JOB)) {
+            return Optional.empty();
+        } else if (permits > 0) {
+            return claim(run) ? Optional.of(acquirePermit(run)) : Optional.empty();
+        } else if (sharesKey) {
+            return claim(run) ? Optional.of(acquireAmongJobs(run)) : Optional.empty();
+        }
+        return isDone && job.equals(last.get(JOB)) ? Optional.empty() : acquireAlone(run);
+    }
+
+    private Optional<Lease> acquireAlone(ScheduledRun run) throws InterruptedException {
+        try {
+            return Optional.of(client.acquire(noting(run, spec), Duration.ZERO));
+        } catch (LeaseHeldByOtherException e) {
+            if (run.isNotedIn(e.record().attributes(), clock.get())) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Whether this instance does the run. */
+    private boolean claim(ScheduledRun run) throws InterruptedException {
+        String key = keyOfRuns();
+        Map<String, String> last = attributesOf(key);
+        if (!run.isNotedIn(last, clock.get())) {
+            LeaseSpec claim = LeaseSpec.of(key)
+                    .ttl(spec.ttl())
+                    .latestTerm()
+                    .waitOutDeadHolder()
+                    .attributes(instance == null ? Map.of() : Map.of(INSTANCE, instance));
+            try {
+                client.acquire(noting(run, claim), Duration.ZERO).close();
+                return true;
+            } catch (LeaseHeldByOtherException e) {
+                last = e.record().attributes();
+                if (!run.isNotedIn(last, clock.get())) {
+                    throw e;
+                }
+            }
+        }
+        return instance != null && instance.equals(last.get(INSTANCE));
+    }
+
+    /** One for each schedule, whose hold would keep out the run of another. */
+    private String keyOfRuns() {
+        String suffix = "#" + hashOf(job + schedule);
+        byte[] bytes = spec.key().getBytes(StandardCharsets.UTF_8);
+        boolean fits = bytes.length + suffix.length() <= LeaseSpec.MAX_KEY_BYTES;
+        return (fits ? spec.key() : UUID.nameUUIDFromBytes(bytes).toString()) + suffix;
+    }
+
+    /** Waits only if other jobs may have the permits. */
+    private Lease acquirePermit(ScheduledRun run) throws InterruptedException {
+        return Permits.of(client, naming(run), permits).acquire(sharesKey ? run.patience(clock.get()) : Duration.ZERO);
+    }
+
+    /** Waits for another scheduled job, but not for an earlier run of this one, nor for anybody else. */
+    private Lease acquireAmongJobs(ScheduledRun run) throws InterruptedException {
+        try {
+            return client.acquire(naming(run), Duration.ZERO);
+        } catch (LeaseHeldByOtherException e) {
+            Map<String, String> holder = e.record().attributes();
+            String time = run.time().toString();
+            boolean isEarlierRun = job.equals(holder.get(JOB))
+                    && !holder.getOrDefault(ScheduledRun.TIME, time).equals(time);
+            if (!holder.containsKey(JOB) || isEarlierRun) {
+                throw e;
+            }
+            return client.acquire(naming(run), run.patience(clock.get()));
+        }
+    }
+
+    /**
+     * The spec for work of this job that is due at another time on each instance, as with a fixed delay. Jobs that
+     * {@linkplain Builder#sharingKey share the key} wait for a lease with this spec, but not for any other.
+     */
+    public LeaseSpec spec() {
+        return with(Map.of(JOB, job), spec);
+    }
+
+    private LeaseSpec naming(ScheduledRun run) {
+        return with(Map.of(ScheduledRun.TIME, run.time().toString()), spec());
+    }
+
+    private LeaseSpec noting(ScheduledRun run, LeaseSpec plain) {
+        return with(Map.of(ScheduledRun.TIME, run.time().toString()), plain)
+                .minimumHold(Durations.max(plain.minimumHold(), run.hold(clock.get())));
+    }
+
+    private Map<String, String> attributesOf(String key) throws InterruptedException {
+        return client.inspect(key).map(LeaseRecord::attributes).orElse(Map.of());
+    }
+
+    private static LeaseSpec with(Map<String, String> more, LeaseSpec spec) {
+        Map<String, String> attributes = new HashMap<>(spec.attributes());
+        attributes.putAll(more);
+        return spec.attributes(attributes);
+    }
+
+    private static String hashOf(String text) {
+        return HexFormat.of().toHexDigits(text.hashCode());
+    }
+
+    private static LeaseSpec withLastingRecord(LeaseSpec spec) {
+        if (!spec.isShortLived()) {
+            return spec;
+        }
+        LeaseSpec copy = LeaseSpec.of(spec.key())
+                .ttl(spec.ttl())
+                .margin(spec.margin())
+                .term(spec.term())
+                .attributes(spec.attributes())
+                .minimumHold(spec.minimumHold())
+                .lockDelay(spec.lockDelay())
+                .onHeldByOther(spec.onHeldByOther());
+        copy = spec.heartbeatPeriod().map(copy::heartbeatPeriod).orElse(copy);
+        copy = spec.atMostFor().map(copy::atMostFor).orElse(copy);
+        return spec.holder()
+                .map(spec.reclaims() ? copy::reclaimAs : copy::holder)
+                .orElse(copy);
+    }
+
+    /** Describes a job. All instances must describe it alike. Not thread-safe. */
+    public static final class Builder {
+
+        private final LeaseClient client;
+        private final LeaseSpec spec;
+        private @Nullable String name;
+        private String schedule = "";
+        private boolean sharesKey;
+        private int permits;
+        private @Nullable String instance;
+        private Supplier<Instant> clock;
+
+        private Builder(LeaseClient client, LeaseSpec spec) {
+            this.client = client;
+            this.spec = spec;
+            this.clock = () -> Instant.ofEpochMilli(client.clock().wallMillis());
+        }
+
+        /** Tells this job from others of the same key. Without it, the key is the name. */
+        public Builder name(String name) {
+            this.name = Objects.requireNonNull(name, "name is null");
+            return this;
+        }
+
+        /** Tells the schedules of one job apart, if it shares its key or has permits. Any text will do, such as the cron expression. */
+        public Builder schedule(String schedule) {
+            this.schedule = Objects.requireNonNull(schedule, "schedule is null");
+            return this;
+        }
+
+        /**
+         * Says that other jobs use the same key. They then run one after the other: a run waits for another job until its own next run is due, or
+         * for a minute if that time is not known. Each job needs a {@link #name}, and notes its runs under a further key such as
+         * {@code report#1a2b3c4d}.
+         */
+        public Builder sharingKey() {
+            this.sharesKey = true;
+            return this;
+        }
+
+        /**
+         * Lets runs overlap. Each is still done once, and holds one of the {@link Permits} of the key.
+         *
+         * @param count from 1 to {@value Permits#MAX_PERMITS}
+         * @throws IllegalArgumentException naming the value and the limit
+         */
+        public Builder permits(int count) {
+            Permits unused = Permits.of(client, spec, count); // refuses what is out of bounds
+            this.permits = count;
+            return this;
+        }
+
+        /**
+         * Lets the instance that has begun a run acquire for it again, for a task that makes several leased calls in one run. This holds for jobs
+         * that share their key or have permits.
+         *
+         * @param id differs between all processes, and between the starts of one
+         */
+        public Builder instance(String id) {
+            this.instance = Objects.requireNonNull(id, "id is null");
+            return this;
+        }
+
+        /** Sets the scheduler's clock, if that is not the client's. It never decides who holds the key. */
+        public Builder clock(Clock clock) {
+            this.clock = clock::instant;
+            return this;
+        }
+
+        /**
+         * Makes the job. Sends nothing.
+         *
+         * @throws IllegalStateException if it shares its key and has no name
+         */
+        public ScheduledJob build() {
+            if (sharesKey && name == null) {
+                throw new IllegalStateException("jobs that share the key '" + spec.key() + "' need a name each");
+            }
+            return new ScheduledJob(this);
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package io.leasehold.recipe;
+
+import static io.leasehold.recipe.RecipeBench.SPEC;
+import static io.leasehold.recipe.RecipeBench.TTL;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.Capability;
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseSpec;
+import io.leasehold.ProviderTraits;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class ScheduledJobTest {
+
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final RecipeBench bench =
+            new RecipeBench(ProviderTraits.of(Duration.ofMillis(50), Capability.FORGETS_KEYS));
+    private final LeaseClient a = bench.client("a");
+    private final LeaseClient b = bench.client("b");
+
+    @AfterEach
+    void close() {
+        bench.close();
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(bench.clock.wallMillis());
+    }
+
+    private static boolean runs(Optional<Lease> lease) {
+        lease.ifPresent(Lease::close);
+        return lease.isPresent();
+    }
+
+    static Stream<Named<Function<LeaseClient, ScheduledJob>>> jobs() {
+        return Stream.of(
+                Named.of("alone", client -> ScheduledJob.of(client, SPEC)),
+                Named.of("short-lived", client -> ScheduledJob.of(client, SPEC.shortLived())),
+                Named.of(
+                        "sharing",
+                        client -> ScheduledJob.builder(client, SPEC)
+                                .name("mail")
+                                .sharingKey()
+                                .build()),
+                Named.of(
+                        "permits",
+                        client -> ScheduledJob.builder(client, SPEC).permits(2).build()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void eachRunIsDoneOnceHoweverLateTheOtherInstanceIs(Function<LeaseClient, ScheduledJob> job) throws Exception {
+        for (Duration late : List.of(Duration.ZERO, Duration.ofMillis(700), Duration.ofMinutes(30))) {
+            Instant time = now();
+            assertThat(runs(job.apply(a).tryAcquire(time))).isTrue();
+            bench.clock.advance(late);
+            assertThat(runs(job.apply(b).tryAcquire(time))).as("after %s", late).isFalse();
+            assertThat(runs(job.apply(a).tryAcquire(time)))
+                    .as("the same instance")
+                    .isFalse();
+            bench.clock.advance(HOUR);
+        }
+    }
+
+    @Test
+    void aRunIsLeftOutWhileThePreviousOneGoesOn() throws Exception {
+        try (Lease previous = ScheduledJob.of(a, SPEC).tryAcquire(now()).orElseThrow()) {
+            bench.clock.advance(Duration.ofMinutes(1));
+            ScheduledJob job = ScheduledJob.of(b, SPEC);
+
+            assertThat(job.tryAcquire(now())).isEmpty();
+            assertThatThrownBy(() -> job.acquire(now(), null)).isInstanceOf(LeaseHeldByOtherException.class);
+        }
+    }
+
+    @Test
+    void theRunOfAnInstanceThatDiedIsNotRepeatedAndTheNextOneIsDone() throws Exception {
+        Instant time = now();
+        assertThat(ScheduledJob.of(a, SPEC).tryAcquire(time)).isPresent();
+        bench.clock.freeze(TTL.multipliedBy(2));
+
+        assertThat(runs(ScheduledJob.of(b, SPEC).tryAcquire(time))).isFalse();
+        assertThat(runs(ScheduledJob.of(b, SPEC).tryAcquire(now()))).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PT2S, PT0S", "PT1H, PT0S", "PT24H, PT0S", "PT24H, PT12H", "PT24H, PT2H"})
+    void aPeriodHasOneRunAlsoIfOneSchedulerFiresEarly(Duration period, Duration offset) throws Exception {
+        bench.clock.advance(period.minusMillis(Math.floorMod(now().toEpochMilli(), period.toMillis()))
+                .plus(period)
+                .plus(offset)
+                .minusMillis(5));
+        for (int run = 0; run < 3; run++) {
+            assertThat(runs(ScheduledJob.of(a, SPEC).tryAcquireOncePer(period))).isTrue();
+            bench.clock.advance(period.dividedBy(4));
+            assertThat(runs(ScheduledJob.of(b, SPEC).tryAcquireOncePer(period))).isFalse();
+            bench.clock.advance(period.minus(period.dividedBy(4)).plusMillis(4));
+        }
+    }
+
+    @Test
+    void jobsThatShareAKeyEachDoTheirRun() throws Exception {
+        Instant time = now();
+        for (String name : List.of("mail", "report")) {
+            assertThat(runs(ScheduledJob.builder(a, SPEC)
+                            .name(name)
+                            .sharingKey()
+                            .build()
+                            .tryAcquire(time)))
+                    .isTrue();
+        }
+        for (String name : List.of("mail", "report")) {
+            assertThat(runs(ScheduledJob.builder(b, SPEC)
+                            .name(name)
+                            .sharingKey()
+                            .build()
+                            .tryAcquire(time)))
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void aForeignAttributeOfTheSameNameIsNoNote() throws Exception {
+        a.tryAcquire(SPEC.attributes(Map.of("firing", "yes"))).orElseThrow().close();
+
+        assertThat(runs(ScheduledJob.of(b, SPEC).tryAcquire(now()))).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PT24H, PT0S, PT10S",
+        "PT10S, PT0S, PT5S",
+        "PT10S, PT8S, PT1S", // the scheduler was busy with another job
+        "PT1S, PT0.3S, PT0.5S"
+    })
+    void aRunLeavesTheKeyFreeForTheNextOne(Duration period, Duration late, Duration hold) {
+        ScheduledRun run = new ScheduledRun(now(), Optional.of(now().plus(period)));
+
+        assertThat(run.hold(now().plus(late))).isEqualTo(hold);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "59, true", "-60, false", "3600, false"})
+    void aLaterRunIsEnoughUnlessItsClockWasWrong(long secondsAhead, boolean isDone) {
+        Map<String, String> note =
+                Map.of("firing", now().plusSeconds(secondsAhead).toString());
+
+        assertThat(new ScheduledRun(now(), Optional.empty()).isNotedIn(note, now()))
+                .isEqualTo(isDone);
+    }
+
+    @Test
+    void whatCannotWorkIsRefusedAtOnce() {
+        assertThatThrownBy(() -> ScheduledJob.builder(a, SPEC).sharingKey().build())
+                .hasMessageContaining("a name");
+        assertThatThrownBy(() -> ScheduledJob.builder(a, LeaseSpec.of("k")).permits(0))
+                .hasMessageContaining("0 permits");
+        assertThatThrownBy(() -> ScheduledJob.of(a, SPEC).tryAcquireOncePer(Duration.ZERO))
+                .hasMessageContaining("minimum is 1 s");
+    }
+}
