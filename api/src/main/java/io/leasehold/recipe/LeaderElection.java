@@ -1,9 +1,11 @@
 package io.leasehold.recipe;
 
+import io.leasehold.Durations;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
@@ -44,6 +46,8 @@ public final class LeaderElection implements AutoCloseable {
     /** From an error to the next request. It gives other candidates time to take over. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
+    private static final Duration SHORTEST_RETRY = Duration.ofMillis(50);
+
     private final LeaseClient client;
     private final LeaseSpec spec;
     private final Listener listener;
@@ -53,14 +57,14 @@ public final class LeaderElection implements AutoCloseable {
     private String lastError = ""; // used by the election's thread only
     private volatile @Nullable Leadership leadership;
     private volatile Watch watch = Watch.NONE;
-    private volatile LeaseRecord seen;
+    private volatile Sighting seen;
 
     LeaderElection(LeaseClient client, LeaseSpec spec, Listener listener) {
         this.client = client;
         this.spec = spec;
         this.listener = listener;
         this.thread = DaemonThreads.of("leasehold-election-" + spec.key(), this::campaign);
-        this.seen = LeaseRecord.neverUsed(spec.key());
+        this.seen = new Sighting(LeaseRecord.neverUsed(spec.key()), 0);
     }
 
     /** What a candidate does with its leadership. */
@@ -106,7 +110,7 @@ public final class LeaderElection implements AutoCloseable {
     LeaderElection begin() {
         firstRequest = client.acquireAsync(spec, UNLIMITED);
         try {
-            watch = client.watch(spec.key(), record -> seen = record);
+            watch = client.watch(spec.key(), this::see);
             thread.start();
         } catch (RuntimeException | Error e) { // "unable to create native thread", for example
             watch.close();
@@ -114,6 +118,11 @@ public final class LeaderElection implements AutoCloseable {
             throw e;
         }
         return this;
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // why: a watch makes one call at a time
+    private void see(LeaseRecord record) {
+        seen = seen.next(record, client.clock().nanoTime());
     }
 
     private void campaign() {
@@ -301,11 +310,16 @@ public final class LeaderElection implements AutoCloseable {
      * @return empty if nobody was seen to lead
      */
     public Optional<LeaseRecord> leader() {
-        return Optional.of(seen).filter(LeaseRecord::namesLease);
+        return Optional.of(seen.record()).filter(LeaseRecord::namesLease);
     }
 
-    LeaseRecord lastSeen() {
-        return seen;
+    /** What somebody is told who needs the leadership now. Its time is never zero, or a caller that obeys it would spin. */
+    LeaseHeldByOtherException refusal() {
+        Sighting last = seen;
+        boolean isTaken =
+                last.record().namesLease() || last.record().reservedFor().isPresent();
+        Duration remaining = isTaken ? last.remaining(client.clock()) : Duration.ZERO;
+        return new LeaseHeldByOtherException(last.record(), Durations.max(remaining, SHORTEST_RETRY));
     }
 
     /**

@@ -39,8 +39,6 @@ final class Seats {
     /** Since when each seat that is taken has shown no heartbeat. */
     private final Map<String, Sighting> sightings = new ConcurrentHashMap<>();
 
-    private record Sighting(String mark, long nanos) {}
-
     Seats(LeaseClient client, DerivedKeys keys) {
         this.client = client;
         this.keys = keys;
@@ -128,9 +126,7 @@ final class Seats {
     /** Only a grant proves that a holder is gone. The clocks merely choose when that is worth a request. */
     boolean isAlive(LeaseRecord seat) throws InterruptedException {
         long now = client.clock().nanoTime();
-        Sighting latest = new Sighting(seat.leaseId() + " " + seat.beat() + " " + seat.expiresAt(), now);
-        Sighting first =
-                sightings.merge(seat.key(), latest, (old, next) -> old.mark().equals(next.mark()) ? old : next);
+        Sighting first = sightings.merge(seat.key(), new Sighting(seat, now), (old, unused) -> old.next(seat, now));
         boolean isSilent =
                 Duration.ofNanos(now - first.nanos()).compareTo(seat.ttl().dividedBy(SILENT_PART_OF_TTL)) > 0
                         || seat.expiresAt()

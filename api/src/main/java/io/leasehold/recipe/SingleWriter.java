@@ -128,28 +128,24 @@ public final class SingleWriter implements AutoCloseable {
      * @param write gets the fence; runs on the calling thread
      * @return what the write returned; the lease may have ended meanwhile, which only the data's gate can judge
      * @throws LeaseHeldByOtherException if this process is only a reader; the record is that of the writer as last seen, and names no
-     *     lease if none was seen. The write was not run
+     *     lease if none was seen. Its {@code retryAfter()} is what remains of that lease. The write was not run
      * @throws LeaseLostException if this process was the writer until now. The write was not run
      * @throws E what the write threw
      */
     public <T extends @Nullable Object, E extends Exception> T write(Write<T, E> write) throws E {
         if (!writes.readLock().tryLock()) {
-            throw onlyReader();
+            throw election.refusal();
         }
         try {
             Lease lease = writing;
             if (lease == null) {
-                throw onlyReader();
+                throw election.refusal();
             }
             lease.requireHeld(Duration.ZERO);
             return write.run(lease.fence());
         } finally {
             writes.readLock().unlock();
         }
-    }
-
-    private LeaseHeldByOtherException onlyReader() {
-        return new LeaseHeldByOtherException(election.lastSeen(), Duration.ZERO);
     }
 
     /**

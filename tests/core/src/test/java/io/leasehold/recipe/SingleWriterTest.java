@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseHeldByOtherException;
@@ -19,6 +20,7 @@ import io.leasehold.LossReason;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +33,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
 class SingleWriterTest {
@@ -43,6 +47,23 @@ class SingleWriterTest {
     void close() {
         bench.close();
         requireNoThreadLeft();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, -2, 2})
+    void aReaderIsToldHowLongTheWritersLeaseLastsWhateverItsWallClockSays(int hoursAhead) throws Exception {
+        try (Lease writer = a.tryAcquire(SPEC).orElseThrow();
+                SingleWriter reader = SingleWriter.open(b, SPEC)) {
+            eventually(() -> assertThat(reader.writer()).isPresent());
+            bench.clock.stepWall(Duration.ofHours(hoursAhead));
+            bench.clock.freeze(Duration.ofSeconds(1));
+
+            assertThatThrownBy(() -> reader.write(Fence::token))
+                    .hasMessageContaining("for another 9000 ms")
+                    .isInstanceOfSatisfying(
+                            LeaseHeldByOtherException.class,
+                            e -> assertThat(e.retryAfter()).hasSeconds(9));
+        }
     }
 
     @Test

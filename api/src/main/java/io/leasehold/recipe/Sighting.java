@@ -1,0 +1,33 @@
+package io.leasehold.recipe;
+
+import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * A record, and when this process first saw its last heartbeat.
+ *
+ * @param nanos by the monotonic clock
+ */
+record Sighting(LeaseRecord record, long nanos) {
+
+    /** The same heartbeat keeps its time, whatever else has changed: a waiter that joins extends no lease. */
+    Sighting next(LeaseRecord seen, long now) {
+        boolean isSameHeartbeat = seen.leaseId().equals(record.leaseId())
+                && seen.beat() == record.beat()
+                && seen.expiresAt().equals(record.expiresAt());
+        return new Sighting(seen, isSameHeartbeat ? nanos : now);
+    }
+
+    /**
+     * How long the key stays taken without a further heartbeat. The holder's wall clock tells that best. If it disagrees with what this process
+     * has seen, the ttl since the sighting counts.
+     */
+    Duration remaining(LeaseClock clock) {
+        Duration atMost = Durations.max(Duration.ZERO, record.ttl().minusNanos(clock.nanoTime() - nanos));
+        Duration published = Duration.between(Instant.ofEpochMilli(clock.wallMillis()), record.expiresAt());
+        return published.isNegative() || published.isZero() ? atMost : Durations.min(published, atMost);
+    }
+}
