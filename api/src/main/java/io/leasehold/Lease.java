@@ -2,17 +2,18 @@ package io.leasehold;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
  * The live handle of a grant: an object, not a property of a thread. It is kept alive in the background until it is released,
  * closed, lost, or no longer reachable.
  *
- * <p>Validity is local: the instant before the request that was confirmed last was handed to the driver, plus 0.80 of the ttl
- * (rule 5.1). A thread that was paused after asking {@link #isHeld()} may be wrong when it goes on, which is why each write
+ * <p>The holder computes its validity itself: by default, 80 % of the ttl from the moment before it sent the last request that
+ * was confirmed. A thread that was paused after asking {@link #isHeld()} may be wrong when it goes on, which is why each write
  * carries the {@link #fence()} to a resource that checks it.
  *
- * <p>Thread-safe. {@code LOST} and {@code RELEASED} are final (rule 1.4).
+ * <p>Thread-safe. {@code LOST} and {@code RELEASED} are final.
  */
 public interface Lease extends AutoCloseable {
 
@@ -31,7 +32,7 @@ public interface Lease extends AutoCloseable {
     /**
      * Whether the lease is held now. Computed from the clock at each call: no lock, no I/O, no allocation unless the
      * machine was suspended or a clock stepped. False from the end of the window on, whatever threads or timers do, and
-     * never true again after that (rules 5.3, 11.3).
+     * never true again after that.
      */
     boolean isHeld();
 
@@ -76,16 +77,42 @@ public interface Lease extends AutoCloseable {
     CompletionStage<LossReason> ended();
 
     /**
-     * Gives the lease up. {@link #isHeld()} is false before the request is sent (rule 7.1); no heartbeat leaves afterwards
-     * (rule 6.3). May be repeated, also after an exception: then it asks again. A lease that was lost is not an error: release
+     * Gives the lease up. {@link #isHeld()} is false before the request is sent, and no heartbeat follows.
+     * May be repeated, also after an exception: then it asks again. A lease that was lost is not an error: release
      * it when its work has ended, or others wait for its ttl. Ends
-     * within five seconds, whatever the ttl (rule 7.3).
+     * within five seconds, whatever the ttl.
      *
      * @throws InterruptedException if the thread is interrupted; the lease is over here and the release goes on in the background
      * @throws LeaseUnavailableException if the back end could not be asked; the key frees when the ttl has passed
      * @throws LeaseOutcomeUnknownException if no answer came; the key is free or frees when the ttl has passed
      */
     void release() throws InterruptedException;
+
+    /**
+     * Does the same as {@link #release()} without blocking, for event loops and reactive code. {@link #isHeld()} is false when this method returns.
+     * {@link LeaseClient#close()} waits for the release.
+     *
+     * <p>The default, for other implementations of this interface, calls {@link #release()} on a new thread.
+     *
+     * @return completes on a thread of the client when the key is free, and fails with what {@link #release()} would throw. Cancelling it does not
+     *     stop the release
+     */
+    default CompletableFuture<Void> releaseAsync() {
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        Thread thread = new Thread(
+                () -> {
+                    try {
+                        release();
+                        released.complete(null);
+                    } catch (InterruptedException | RuntimeException | Error e) {
+                        released.completeExceptionally(e);
+                    }
+                },
+                "leasehold-release");
+        thread.setDaemon(true);
+        thread.start();
+        return released;
+    }
 
     /**
      * Gives the lease up in favour of a named holder: the key stays reserved for it for one ttl, and is then open to all.
@@ -102,9 +129,9 @@ public interface Lease extends AutoCloseable {
 
     /** How a lease stands, as far as this process can know. */
     enum LeaseState {
-        /** Held, and the last beat was confirmed in time. */
+        /** Held, and the last heartbeat was confirmed in time. */
         SAFE,
-        /** Held, but a beat was missed: finish or save what must not be interrupted. */
+        /** Held, but a heartbeat was missed: finish or save what must not be interrupted. */
         AT_RISK,
         /** Not held any more; final. */
         LOST,

@@ -67,8 +67,8 @@ public interface LeaseAdmin {
     }
 
     /**
-     * Takes a lease away. The holder's next beat is lost as REVOKED; others are granted only after the ttl, so no two believe
-     * that they hold. If the order names a successor, the key is then reserved for it for one more ttl.
+     * Takes a lease away. The holder loses it as REVOKED at its next heartbeat. Others are granted the key only after the ttl, so
+     * two holders never overlap. If the order names a successor, the key is then reserved for it for one more ttl.
      *
      * @param order who does it, why, and how
      * @return the record with the revocation; empty if nobody held the key
@@ -78,15 +78,16 @@ public interface LeaseAdmin {
 
     /**
      * Raises the term published for a key, which may never have been used. A holder with a lower term is fenced at its
-     * next heartbeat (rule 4.3).
+     * next heartbeat. Specs that name no term do not follow it; for them, there is {@link #raiseLowestTerm}.
      *
      * @param term at least 1; a term at or below the published one changes nothing
      */
     LeaseRecord publishTerm(String key, long term, Duration timeout) throws InterruptedException;
 
     /**
-     * Publishes a term for the whole store: for all its keys, and for those that were forgotten or never used (rule 4.1). Call it after a restore,
+     * Publishes a term for the whole store: for all its keys, and for those that were forgotten or never used. Call it after a restore,
      * with a term above every term that was ever used. Then no token repeats, also of a key that the backup lacks. Stop the holders first.
+     * Specs that name no term use the new one from their next acquire on. Specs that name a lower one are refused.
      *
      * <p>Blocks while it reads every record, and writes those with a lower term. After an exception, some keys may have the term: call it again.
      *
@@ -184,9 +185,9 @@ public interface LeaseAdmin {
 
     /** Whether others must wait for the ttl of a revoked lease. */
     enum Urgency {
-        /** They wait; promise P3 holds. */
+        /** They wait, so two holders never consider their leases valid at the same time. */
         AFTER_TTL,
-        /** They do not: promise P3 is waived, and only the gate protects the resource until the holder's next beat. */
+        /** They do not. Until the old holder's next heartbeat, two may consider their leases valid, and only a gate protects the resource. */
         NOW
     }
 }

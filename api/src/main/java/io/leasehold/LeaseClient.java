@@ -14,14 +14,16 @@ import java.util.function.Consumer;
  * handful of threads.
  *
  * <pre>{@code
+ * LeaseSpec spec = LeaseSpec.of("orders-db").ttl(Duration.ofSeconds(15)); // others wait this long if we crash
+ * Duration maxWait = Duration.ofSeconds(30);                              // we wait this long for the key
  * try (LeaseClient leases = LeaseClient.open("file:///var/lib/app/leases");
- *      Lease lease = leases.acquire("orders-db", Duration.ofSeconds(30))) {
+ *      Lease lease = leases.acquire(spec, maxWait)) {
  *     store.write(lease.fence(), row);           // the store refuses older tokens
  * }
  * }</pre>
  *
  * <p>Thread-safe. Every call that may wait can be interrupted; whatever an interrupted acquire left at the back end is given up
- * in the background (rule 8.3). After {@link #close()} every call throws {@link IllegalStateException} (rule 13.3).
+ * in the background. After {@link #close()} every call throws {@link IllegalStateException}.
  */
 public interface LeaseClient extends AutoCloseable {
 
@@ -99,9 +101,9 @@ public interface LeaseClient extends AutoCloseable {
     /**
      * Waits for a while. An unreachable back end is tried again until the time is over.
      *
-     * @param timeout how long to wait at most; zero tries once, and waits for the answer as long as
+     * @param timeout how long to wait for the key at most. It is not the ttl, which the spec sets. Zero tries once, and waits for the answer as long as
      *     {@link #tryAcquire(LeaseSpec)} does. A request under way when any other timeout ends is waited for, up to two
-     *     seconds after its start, and not repeated (rule 9.5)
+     *     seconds after its start, and not repeated
      * @throws IllegalArgumentException naming the value and the limit; nothing was sent
      * @throws LeaseHeldByOtherException if somebody else still holds the key
      * @throws LeaseFencedException if the term is behind
@@ -120,7 +122,11 @@ public interface LeaseClient extends AutoCloseable {
      * Does the same as {@link #acquire(LeaseSpec, Duration)} without a waiting thread. The future completes on a thread
      * of the client, which may be blocked. It fails with what the blocking call would throw. If it ends earlier, for
      * example by {@code cancel} or {@code orTimeout}, the caller leaves the queue, and the client gives back a grant
-     * that comes too late.
+     * that comes too late. If {@code cancel} returns false, the lease may have come already, and is yours to release, for example with
+     * {@link Lease#releaseAsync}.
+     *
+     * <p>Callers that try the same key at the same moment share the store's answer. So with a timeout of zero, one is granted the key, and the
+     * others fail with {@link LeaseHeldByOtherException}.
      *
      * @throws IllegalArgumentException naming the value and the limit; nothing was sent
      */
@@ -142,7 +148,7 @@ public interface LeaseClient extends AutoCloseable {
 
     /**
      * Follows the published state of a key: for readers that need to know who writes. The listener gets the state now and then
-     * each different state seen; states between two looks are not reported.
+     * each different state seen; states between two reads are not reported.
      *
      * @param listener runs on the callback executor, one call at a time; a key never used is a record of generation 0
      */
@@ -207,7 +213,7 @@ public interface LeaseClient extends AutoCloseable {
 
     /**
      * Releases every lease and gives up every open attempt, each although others fail; then ends every thread, timer and watch, and
-     * the provider if this client opened it (rules 12.1, 12.3). Waits at most five seconds for the back end, whatever the ttl; a key
+     * the provider if this client opened it. Waits at most five seconds for the back end, whatever the ttl; a key
      * that could not be released frees when its ttl has passed. Calls of other threads that still wait throw
      * {@link IllegalStateException}. Never throws itself; keeps the interrupt flag. May be called repeatedly and from several threads:
      * each call returns when the client is closed.
@@ -305,7 +311,7 @@ public interface LeaseClient extends AutoCloseable {
          * From how many leases on one heartbeat keeps all of them alive; 8 if not set. This needs a provider with
          * {@link Capability#BATCHED_HEARTBEATS}.
          *
-         * <p>Programs in other languages that write the same records have to know sessions, see {@code docs/RECORD.md}. If they do not, set
+         * <p>Programs in other languages that write the same records have to know these shared heartbeats (sessions). If they do not, set
          * {@link Integer#MAX_VALUE}: then each lease sends its own heartbeats.
          *
          * @param leases at least 1

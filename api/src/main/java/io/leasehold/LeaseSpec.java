@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 
 /**
  * What to acquire, and how. Immutable; each method returns a changed copy. What relates two values is checked when the spec is
- * used, before any traffic, because it also depends on the provider's bounds (rule 13.2).
+ * used, before any request, because it also depends on the provider's bounds.
  */
 public final class LeaseSpec {
 
@@ -39,7 +39,7 @@ public final class LeaseSpec {
         private Duration ttl = DEFAULT_TTL;
         private double margin = DEFAULT_MARGIN;
         private Optional<Duration> heartbeatPeriod = Optional.empty();
-        private LongSupplier term = () -> 1;
+        private LongSupplier term = NoTerm.INSTANCE;
         private Optional<HolderId> holder = Optional.empty();
         private boolean reclaims;
         private Map<String, String> attributes = Map.of();
@@ -78,7 +78,7 @@ public final class LeaseSpec {
     public static final int MAX_KEY_BYTES = 512;
 
     /**
-     * Checks a key. Two keys are the same exactly if their text is; case, slashes, dots and braces have no meaning (rule 13.1).
+     * Checks a key. Two keys are the same exactly if their text is; case, slashes, dots and braces have no special meaning.
      *
      * @param key 1 to {@value #MAX_KEY_BYTES} UTF-8 bytes, without control characters and lone surrogates
      * @throws IllegalArgumentException naming the value and the limit
@@ -111,7 +111,7 @@ public final class LeaseSpec {
 
     /**
      * Sets the share of the ttl that the holder does not use. 0.20 tolerates clocks that are 11 % apart in rate, 0.10 5 %,
-     * 0.02 1 %; see {@code docs/SPEC.md}.
+     * 0.02 1 %.
      *
      * @param margin from 0.02 to 0.50
      * @throws IllegalArgumentException naming the value and the limits
@@ -129,26 +129,40 @@ public final class LeaseSpec {
     }
 
     /**
-     * Sets where the database's own replication term comes from. Asked at each acquire and before each heartbeat, on an engine
-     * thread: it must not block.
+     * Names the term, the first part of the fencing token: a number from your database that grows with each of its failovers. The client asks the
+     * supplier at each acquire and before each heartbeat, so it must not block. An acquire with a lower term than the key's fails with
+     * {@link LeaseFencedException}.
      *
-     * @param term gives at least 1; 1 if not set
+     * <p>A spec that names no term uses the {@linkplain LeaseAdmin#raiseLowestTerm lowest term of the store}. That is 1 until a restore or an import
+     * raises it, and such a spec then goes on working unchanged.
+     *
+     * @param term gives at least 1
      */
     public LeaseSpec term(LongSupplier term) {
         return with(values -> values.term = term);
     }
 
-    /** Sets the database's own replication term: at least 1, and 1 if not set. */
+    /** Names a fixed term, at least 1; see {@link #term(LongSupplier)}. */
     public LeaseSpec term(long term) {
         return term(() -> term);
     }
 
     /**
-     * Accepts the latest term that was published for the key or for the whole store, whatever it is. For jobs without a term of their own, if
-     * somebody has raised the term of their key: by an import, or by mistake.
+     * Accepts the latest term that was published for the key or for the whole store, whatever it is. Use it if somebody has raised the term of this
+     * one key. A spec that names no term follows only the whole store, and is refused then.
      */
     public LeaseSpec latestTerm() {
         return term(new LatestTerm());
+    }
+
+    /** Differs from a supplier of the application that gives 1, which has named that term. */
+    private enum NoTerm implements LongSupplier {
+        INSTANCE;
+
+        @Override
+        public long getAsLong() {
+            return 1;
+        }
     }
 
     /** Learns the term from the refusal of a lower one. */
@@ -183,7 +197,7 @@ public final class LeaseSpec {
 
     /**
      * Sets a holder id that stays the same after a restart, and lets a restarted process take its own live lease back
-     * at once. Waives promise P3 between processes of that id: never give it to two that run at the same time. Applies
+     * at once. Two running processes with that id could both consider the lease valid, so never give it to two. Applies
      * to a client's first acquire of the key only.
      */
     public LeaseSpec reclaimAs(HolderId holder) {
@@ -235,11 +249,11 @@ public final class LeaseSpec {
     }
 
     /**
-     * Lets a call stay beyond its timeout, also {@code tryAcquire}, if the holder seems to be dead. Set this for callers that come once, such as
+     * Lets a call stay beyond its timeout, also {@code tryAcquire}, if the holder seems to be dead. Set this in short-lived processes, such as
      * functions, batch jobs and nightly runs. A client takes a key over only after the holder was silent for its ttl. Where the store does not tell
      * how old a record is, a process has to see that itself, and a process that asks once never would.
      *
-     * <p>The wall clocks only decide whether the call stays: it does if the lease should have ended by now. It ends with a refusal as soon as the
+     * <p>Wall clocks only decide whether the call stays: it does if the lease should have ended by now. It ends with a refusal as soon as the
      * holder sends a heartbeat or another client is granted the key. Otherwise it gets the key after the holder's ttl, and after one more if an
      * operator has named a successor that does not come.
      *
@@ -287,8 +301,14 @@ public final class LeaseSpec {
         return values.heartbeatPeriod;
     }
 
+    /** Gives 1 if the spec {@linkplain #followsLowestTerm names no term}. Pass it to {@link #term(LongSupplier)} to give another spec the same choice. */
     public LongSupplier term() {
         return values.term;
+    }
+
+    /** Whether the spec names no term, so that the client uses the lowest term of its store. */
+    public boolean followsLowestTerm() {
+        return values.term instanceof NoTerm;
     }
 
     /** Empty for that of the client. */

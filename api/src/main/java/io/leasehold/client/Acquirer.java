@@ -59,6 +59,7 @@ final class Acquirer {
     private final HeldLeases leases;
     private final Releaser releaser;
     private final KeyCache keys = new KeyCache();
+    private final LowestTerm lowestTerm;
 
     Acquirer(
             ProviderConnection provider,
@@ -75,6 +76,7 @@ final class Acquirer {
         this.leaseIds = leaseIds;
         this.leases = leases;
         this.releaser = releaser;
+        this.lowestTerm = new LowestTerm(provider);
     }
 
     /** Tries once for a caller that does not wait. Null if somebody else has the key. */
@@ -101,7 +103,7 @@ final class Acquirer {
                     return accept(attempt, granted);
                 } else if (result instanceof AcquireResult.Fenced fenced) {
                     refused(attempt, Outcome.FENCED, "term " + fenced.attempted() + " behind " + fenced.current());
-                    if (!caller.spec.accepts(fenced.current())) {
+                    if (!mayAdopt(caller, fenced.current())) {
                         throw new LeaseFencedException(key, fenced.attempted(), fenced.current());
                     }
                 } else if (result instanceof AcquireResult.Spent spent) {
@@ -151,6 +153,12 @@ final class Acquirer {
         return null;
     }
 
+    private boolean mayAdopt(PendingAcquire caller, long term) throws InterruptedException {
+        return caller.spec.followsLowestTerm()
+                ? lowestTerm.hasReached(term, caller.requestTimeout())
+                : caller.spec.accepts(term);
+    }
+
     /** The application never gets a short claim: a lease that was waited for is as good as one that was free. */
     private static boolean isUnconfirmed(AcquireResult.Granted granted) {
         return granted.lasts().compareTo(granted.guard().ttl()) < 0;
@@ -171,7 +179,7 @@ final class Acquirer {
      */
     private Attempt next(PendingAcquire caller, Reclaim reclaim, boolean queues) {
         LeaseSpec spec = caller.spec;
-        long term = spec.term().getAsLong(); // the application's code: if it fails, the caller keeps its place
+        long term = lowestTerm.termOf(spec); // the application's code: if it fails, the caller keeps its place
         Attempt inQueue = queues ? caller.place.getAndSet(null) : null;
         if (inQueue != null && inQueue.request.term() == term) {
             return askAgain(inQueue);

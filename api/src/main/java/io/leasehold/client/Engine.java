@@ -246,7 +246,7 @@ final class Engine implements LeaseClient {
         CompletableFuture<Void> underWay = threads.isInside()
                 ? CompletableFuture.completedFuture(null) // this may be one of them
                 : calls.ended();
-        CompletableFuture<Void> all = CompletableFuture.allOf(released, underWay)
+        CompletableFuture<Void> all = CompletableFuture.allOf(released, underWay, releaser.background.sent())
                 .thenCompose(done -> onRequestThreads(releaser.retries()))
                 .thenCompose(done -> onRequestThreads(sweeps.lastSweeps()));
         // after the longest ttl the keys are free anyway
@@ -278,5 +278,6 @@ final class Engine implements LeaseClient {
             LOG.warn("the provider did not close in order", e);
         }
         closed.complete(null);
+        releaser.background.close();
     }
 }

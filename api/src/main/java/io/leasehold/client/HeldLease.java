@@ -116,6 +116,11 @@ final class HeldLease {
         spec.atMostFor().ifPresent(this::limitTo);
     }
 
+    /** The term that the holder is in now. Calls the application's supplier, if the spec has one. */
+    long currentTerm() {
+        return spec.followsLowestTerm() ? fence.token().term() : spec.term().getAsLong();
+    }
+
     boolean isHeld() {
         return remainingNanos() > 0;
     }
@@ -325,6 +330,11 @@ final class HeldLease {
         @Override
         public void release() throws InterruptedException {
             releaser.release(lease);
+        }
+
+        @Override
+        public CompletableFuture<Void> releaseAsync() {
+            return releaser.background.release(lease);
         }
 
         @Override

@@ -119,7 +119,7 @@ final class HeldLeases {
                 "no heartbeat was confirmed in time; check the server, the network, and long pauses of this process";
             case TAKEN_OVER ->
                 "somebody else was granted the key; check for a revocation, and for long pauses of this machine";
-            case FENCED -> "a higher term was published; the database has another writer";
+            case FENCED -> "a higher term was published; the database has another writer, or the store was restored";
             case REVOKED -> "an operator revoked it; 'leasehold inspect' tells who and why";
             case MISSING -> "its record is gone; check whether the server lost or restored data";
             case FAILED_OVER ->

@@ -138,8 +138,8 @@ final class KeepAlive {
         }
         Heartbeat heartbeat;
         try {
-            heartbeat = new Heartbeat(
-                    lease.guard, lease.spec.term().getAsLong(), countHeld.getAsInt() >= shareFrom && mayShare());
+            heartbeat =
+                    new Heartbeat(lease.guard, lease.currentTerm(), countHeld.getAsInt() >= shareFrom && mayShare());
         } catch (RuntimeException | Error e) { // the application's code: it may cost this lease, but no other
             if (lease.misses.get() == 0) {
                 LOG.warn(
@@ -372,7 +372,7 @@ final class KeepAlive {
         private static boolean mayBeShared(HeldLease lease) {
             try {
                 return !lease.isForgotten
-                        && lease.spec.term().getAsLong() <= lease.fence.token().term();
+                        && lease.currentTerm() <= lease.fence.token().term();
             } catch (RuntimeException | Error e) {
                 return false; // why: the same happens there, and is told
             }

@@ -130,7 +130,12 @@ final class PendingAcquire {
 
     /** Whether even the last request should have ended. */
     boolean isOverdue() {
-        return timeLeft() < -(timeout.isZero() ? ONE_TRY : LAST_REQUEST).toNanos();
+        return timeLeft() < -longestLastRequest().toNanos();
+    }
+
+    /** For how long after its start the caller waits for a request that is under way when the timeout ends. */
+    Duration longestLastRequest() {
+        return timeout.isZero() ? ONE_TRY : LAST_REQUEST;
     }
 
     /** How long one acquire that is sent now may take. A timeout of zero only says that the caller does not wait for another holder. */
@@ -168,6 +173,11 @@ final class PendingAcquire {
         failure = why;
     }
 
+    /** Whether the last try got no answer. */
+    boolean metOutage() {
+        return failure != null;
+    }
+
     boolean wasRefused() {
         return heldBy != null || failure != null;
     }
@@ -184,6 +194,18 @@ final class PendingAcquire {
                 : new LeaseUnavailableException("timed out after " + Durations.text(timeout)
                         + ": an earlier caller of this client still waits for the first answer about '" + spec.key()
                         + "'");
+    }
+
+    /** Ends the call. If the answer is that to another caller, the spec's listener has yet to learn of it. */
+    void dismiss(RuntimeException why) {
+        try {
+            if (heldBy == null && why instanceof LeaseHeldByOtherException held) {
+                spec.onHeldByOther().accept(held.record());
+            }
+            result.completeExceptionally(why);
+        } catch (RuntimeException | Error e) {
+            result.completeExceptionally(e);
+        }
     }
 
     /** From now on the caller's thread runs the tries that are put into the queue; null if it does so no more. */

@@ -154,9 +154,13 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     Optional<LeaseRecord> inspect(String key) throws InterruptedException {
+        return inspect(key, READ_TIMEOUT);
+    }
+
+    Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         String read = "read of '" + key + "'";
         try {
-            return send(read, () -> connected().inspect(key, READ_TIMEOUT));
+            return send(read, () -> connected().inspect(key, timeout));
         } catch (LeaseOutcomeUnknownException e) {
             throw new LeaseUnavailableException(read + " failed: " + e.getMessage(), e);
         }

@@ -57,6 +57,8 @@ final class Releaser {
     private final Listener listener;
     private final Map<LeaseId, PendingRelease> pending = new ConcurrentHashMap<>();
 
+    final BackgroundReleases background;
+
     Releaser(
             ProviderConnection provider,
             ClientThreads threads,
@@ -70,6 +72,7 @@ final class Releaser {
         this.calls = calls;
         this.leaseIds = leaseIds;
         this.listener = listener;
+        this.background = new BackgroundReleases(this, threads);
     }
 
     /** Learns of each release that the back end has confirmed. */

@@ -12,9 +12,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The callers that wait for one key. The first one tries when a hint comes, when the current grant should have ended, and when its {@link WaitPlan}
  * says so. A hint is never a grant (rule 9.4).
+ *
+ * <p>The others share its answers. A caller whose timeout ends before there is one stays for the try that is under way, because it could otherwise
+ * only be told of an outage that does not exist.
  */
 final class WaitQueue {
 
@@ -46,6 +52,7 @@ final class WaitQueue {
 
     private final ProviderConnection provider;
     private final ClientThreads threads;
+    private final ValidityClock clock;
     private final RandomGenerator random;
     private final Acquirer acquirer;
     private final Releaser releaser;
@@ -56,6 +63,10 @@ final class WaitQueue {
     private State state = State.TRYING;
     private final Deque<PendingAcquire> callers = new ArrayDeque<>();
     private Watch watch = Watch.NONE;
+    private long tryBegan;
+
+    /** The callers whose timeout has ended, and who only stay for an answer. */
+    private final Set<PendingAcquire> overdue = new LinkedHashSet<>();
 
     /** The further watches, by key: of the record, and of its session. */
     private final Map<String, Watch> followed = new HashMap<>();
@@ -67,11 +78,13 @@ final class WaitQueue {
     private @Nullable LeaseRecord lastMet;
     private volatile boolean isNotified = true;
     private volatile @Nullable PendingAcquire lastRefused;
+    private volatile long lastOutageAt;
 
     /** {@code onEnd} is called when nobody waits any more. */
     WaitQueue(
             ProviderConnection provider,
             ClientThreads threads,
+            ValidityClock clock,
             RandomGenerator random,
             Acquirer acquirer,
             Releaser releaser,
@@ -79,6 +92,8 @@ final class WaitQueue {
             Consumer<WaitQueue> onEnd) {
         this.provider = provider;
         this.threads = threads;
+        this.clock = clock;
+        this.tryBegan = clock.nanoTime();
         this.random = random;
         this.acquirer = acquirer;
         this.releaser = releaser;
@@ -123,6 +138,7 @@ final class WaitQueue {
                 return;
             }
             state = State.TRYING;
+            tryBegan = clock.nanoTime();
             timer.cancel();
             first = callers.getFirst();
         }
@@ -138,6 +154,7 @@ final class WaitQueue {
                 }
                 HeldLease lease = acquirer.tryInQueue(first);
                 pause = FIRST_PAUSE;
+                forgetOutage();
                 if (lease == null) {
                     rest = heldByOther(first);
                 } else if (!first.result.complete(lease)) {
@@ -146,6 +163,7 @@ final class WaitQueue {
             }
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             first.noAnswer(e);
+            lastOutageAt = clock.nanoTime();
             lastRefused = first;
             rest = noAnswer(first.timing.longestPause());
         } catch (InterruptedException e) { // by the caller that runs the try, or because the client closes
@@ -155,6 +173,13 @@ final class WaitQueue {
             first.result.completeExceptionally(e);
         }
         tried(first, rest);
+    }
+
+    private void forgetOutage() {
+        PendingAcquire refused = lastRefused;
+        if (refused != null && refused.metOutage()) {
+            lastRefused = null;
+        }
     }
 
     /** How long to rest after a try. */
@@ -213,21 +238,27 @@ final class WaitQueue {
     }
 
     private void tried(PendingAcquire first, Rest rest) {
-        Runnable next = this::wake;
+        List<Runnable> next = new ArrayList<>();
         synchronized (this) {
-            boolean leaves = state == State.TRYING_LAST || first.result.isDone();
+            boolean leaves = overdue.remove(first) || state == State.TRYING_LAST || first.result.isDone();
             Duration pauseNow = state == State.TRYING_HINTED ? rest.ifHinted : rest.untilNextLook;
             if (state != State.ENDED) {
                 state = State.RESTING;
             }
+            for (PendingAcquire caller : List.copyOf(overdue)) {
+                if (!lacksAnswer(caller)) {
+                    next.add(remove(caller));
+                }
+            }
             if (leaves) {
-                next = remove(first);
-            } else if (!pauseNow.isZero()) {
+                next.add(remove(first));
+            } else if (pauseNow.isZero()) {
+                next.add(this::wake);
+            } else {
                 timer = threads.scheduler.schedule(this::wake, pauseNow);
-                return;
             }
         }
-        next.run();
+        next.forEach(Runnable::run);
     }
 
     /** The caller went away, or its timeout has passed. */
@@ -238,10 +269,13 @@ final class WaitQueue {
                 state = State.TRYING_LAST;
                 return;
             }
-            if (callers.peekFirst() == caller && !isNotified && !caller.result.isDone()) {
+            if (callers.peekFirst() == caller && !caller.result.isDone() && (!isNotified || lacksAnswer(caller))) {
                 state = State.TRYING_LAST; // its turn may have come unseen
+                tryBegan = clock.nanoTime();
                 timer.cancel();
                 next = () -> caller.run(() -> tryFor(caller), threads);
+            } else if (lacksAnswer(caller) && overdue.add(caller)) {
+                next = awaitAnswer(caller);
             } else {
                 next = remove(caller);
             }
@@ -249,28 +283,51 @@ final class WaitQueue {
         next.run();
     }
 
-    /** Takes a caller out of the queue. Returns what follows outside of the monitor. */
-    private Runnable remove(PendingAcquire caller) {
-        boolean wasFirst = callers.peekFirst() == caller;
-        callers.remove(caller);
-        Watch toClose = callers.isEmpty() ? end() : Watch.NONE;
+    /** An outage from before the call is no answer, because it may be over. */
+    private boolean lacksAnswer(PendingAcquire caller) {
+        PendingAcquire refused = lastRefused;
+        return state != State.ENDED
+                && !caller.result.isDone()
+                && !caller.wasRefused()
+                && (refused == null || (refused.metOutage() && lastOutageAt - caller.calledAt < 0));
+    }
+
+    /** Returns what follows outside of the monitor. */
+    private Runnable awaitAnswer(PendingAcquire caller) {
+        boolean isResting = state == State.RESTING;
+        Duration left = caller.longestLastRequest().minusNanos(isResting ? 0 : clock.nanoTime() - tryBegan);
+        if (left.isNegative() || left.isZero()) {
+            return remove(caller);
+        }
         return () -> {
-            dismiss(caller);
-            toClose.close();
-            if (wasFirst) {
+            LeaseScheduler.Timer end = threads.scheduler.schedule(() -> leave(caller), left);
+            CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> end.cancel());
+            if (isResting) {
                 wake();
             }
         };
     }
 
-    /** Tells a caller who left the queue why, unless it knows, and gives its place in the record to the next. */
-    private void dismiss(PendingAcquire caller) {
-        if (!caller.result.isDone()) {
-            PendingAcquire refused = lastRefused; // those behind it waited for the same reason
-            RuntimeException why = refused == null || caller.wasRefused() ? caller.refusal() : refused.refusal();
-            caller.result.completeExceptionally(why);
-        }
-        acquirer.giveUpPlace(caller);
+    /** Takes a caller out of the queue. Returns what follows outside of the monitor. */
+    private Runnable remove(PendingAcquire caller) {
+        boolean wasFirst = callers.peekFirst() == caller;
+        callers.remove(caller);
+        overdue.remove(caller);
+        PendingAcquire refused = lastRefused; // those behind it waited for the same reason
+        RuntimeException why = caller.result.isDone()
+                ? null
+                : refused == null || caller.wasRefused() ? caller.refusal() : refused.refusal();
+        Watch toClose = callers.isEmpty() ? end() : Watch.NONE;
+        return () -> {
+            if (why != null) {
+                caller.dismiss(why);
+            }
+            acquirer.giveUpPlace(caller);
+            toClose.close();
+            if (wasFirst) {
+                wake();
+            }
+        };
     }
 
     /** Nobody waits any more. The caller closes the watch when it has left the monitor. */
@@ -291,6 +348,7 @@ final class WaitQueue {
         synchronized (this) {
             left = List.copyOf(callers);
             callers.clear();
+            overdue.clear();
             toClose = end();
         }
         toClose.close();

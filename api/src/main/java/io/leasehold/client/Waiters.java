@@ -168,6 +168,7 @@ final class Waiters {
                     line -> new WaitQueue(
                             provider,
                             threads,
+                            clock,
                             random,
                             acquirer,
                             releaser,

@@ -87,7 +87,7 @@ final class BackgroundAcquire {
     }
 
     /** What a stage has thrown, as a later stage gets it. */
-    static Throwable causeOf(Throwable error) {
+    private static Throwable causeOf(Throwable error) {
         return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
     }
 

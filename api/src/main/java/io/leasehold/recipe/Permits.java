@@ -7,7 +7,6 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
-import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;
@@ -29,7 +28,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  *
  * <pre>{@code
  * Permits exports = Permits.of(leases, LeaseSpec.of("exports"), 3);
- * try (Lease permit = exports.acquire(timeout)) {
+ * try (Lease permit = exports.acquire(maxWait)) {
  *     export();
  * }
  * }</pre>
@@ -192,14 +191,8 @@ public final class Permits {
                     .orElseGet(() -> acquire(call.lastTry(), Duration.ZERO));
         }
 
-        /** Without time, the client asks for only one of its callers at once. The others have just seen who holds the permits. */
         private CompletableFuture<Lease> acquire(LeaseSpec spec, Duration timeout) {
-            return background.await(client.acquireAsync(spec, timeout)).exceptionallyCompose(error -> {
-                boolean isUnasked =
-                        timeout.isZero() && BackgroundAcquire.causeOf(error) instanceof LeaseUnavailableException;
-                return CompletableFuture.failedFuture(
-                        isUnasked ? call.refusal().map(Throwable.class::cast).orElse(error) : error);
-            });
+            return background.await(client.acquireAsync(spec, timeout));
         }
     }
 
@@ -365,15 +358,6 @@ public final class Permits {
         LeaseSpec lastTry() {
             int number = firstToEnd().map(Map.Entry::getKey).orElse(0);
             return keys.waiting(keys.forWork(Part.PERMIT, number, counted));
-        }
-
-        /** Empty if this call has met no holder. */
-        Optional<LeaseHeldByOtherException> refusal() {
-            Instant now = Instant.ofEpochMilli(client.clock().wallMillis());
-            return firstToEnd()
-                    .map(Map.Entry::getValue)
-                    .map(holder -> new LeaseHeldByOtherException(
-                            holder, Durations.max(Duration.ZERO, Duration.between(now, holder.expiresAt()))));
         }
 
         private Optional<Map.Entry<Integer, LeaseRecord>> firstToEnd() {

@@ -63,4 +63,20 @@ class LeaseLockRegistryTest {
             assertThat(one.held()).isEmpty();
         }
     }
+
+    @Test
+    void locksGoOnAfterTheLowestTermWasRaised() throws Exception {
+        try (LeaseClient restored = LeaseClient.open("local:" + UUID.randomUUID())) {
+            restored.admin().raiseLowestTerm(2, Duration.ofSeconds(30), damage -> {});
+            for (LeaseLockRegistry locks :
+                    List.of(new LeaseLockRegistry(restored, "own/"), new LeaseLockRegistry(restored, "shared/", 4))) {
+                Lock lock = locks.obtain("one");
+                assertThat(lock.tryLock()).isTrue();
+                assertThat(restored.held())
+                        .extracting(lease -> lease.token().term())
+                        .containsExactly(2L);
+                lock.unlock();
+            }
+        }
+    }
 }

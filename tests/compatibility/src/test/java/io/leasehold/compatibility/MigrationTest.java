@@ -88,8 +88,10 @@ class MigrationTest {
             assertThat(client.admin().list("", Sample.TIMEOUT))
                     .map(LeaseRecord::key)
                     .containsAll(sample.records(Sample.LIST).keySet());
-            assertThatThrownBy(() -> client.acquire("orders", Sample.TIMEOUT)).isInstanceOf(LeaseFencedException.class);
+            assertThatThrownBy(() -> client.acquire(LeaseSpec.of("orders").term(1), Sample.TIMEOUT))
+                    .isInstanceOf(LeaseFencedException.class);
             sample.requireHigherTokens(client, spec -> spec.term(8));
+            assertThat(client.acquire("new key", Sample.TIMEOUT).token().term()).isEqualTo(8);
         }
     }
 

@@ -94,7 +94,7 @@ class StoredDataTest {
 
     /** The lowest term holds for keys without a record, and the cleanup that the release has finished is not due again. */
     private static void requireCleanupRespected(Sample sample, LeaseClient client) throws InterruptedException {
-        assertThatThrownBy(() -> client.acquire("new key", Sample.TIMEOUT))
+        assertThatThrownBy(() -> client.acquire(LeaseSpec.of("new key").term(1), Sample.TIMEOUT))
                 .isInstanceOfSatisfying(
                         LeaseFencedException.class,
                         fenced -> assertThat(fenced.currentTerm()).isEqualTo(Scenario.LOWEST_TERM));

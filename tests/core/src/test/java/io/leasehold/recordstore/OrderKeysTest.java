@@ -112,7 +112,7 @@ class OrderKeysTest {
     void r4_1_aRememberedFloorIgnoresNoLowestTerm() throws Exception {
         use(client, order(0));
         other.admin().raiseLowestTerm(3, MINUTE, unreadable -> {});
-        assertThatThrownBy(() -> use(client, order(1))).isInstanceOf(LeaseFencedException.class);
+        assertThatThrownBy(() -> use(client, order(1).term(1))).isInstanceOf(LeaseFencedException.class);
         assertThat(use(client, order(1).latestTerm()).term()).isEqualTo(3);
         bench.clock.advance(SWEEP);
         assertThat(orders()).doesNotContain("order/1");

@@ -45,7 +45,7 @@ final class Application {
                 .ttl(VirtualTime.seconds(scenario.ttl))
                 .lockDelay(VirtualTime.seconds(scenario.lockDelay))
                 .minimumHold(VirtualTime.seconds(scenario.minimumHold));
-        chosen = chance.of(0.5) ? chosen.latestTerm() : chosen.term(world::term);
+        chosen = chance.of(0.5) ? world.withoutOwnTerm(chosen, number) : chosen.term(world::term);
         chosen = isShortLived ? chosen.waitOutDeadHolder() : chosen;
         if ((number + 1) % scenario.plainOneIn != 0) {
             chosen = chosen.shortLived();

@@ -31,7 +31,11 @@ final class ManyLeases {
                     .ttl(VirtualTime.seconds(scenario.ttl))
                     .minimumHold(VirtualTime.seconds(600 * scenario.minimumHold));
             node.machine.task(
-                    i * scenario.roundTrip / 50, () -> acquire(scenario.raisesLowestTerm ? spec.latestTerm() : spec));
+                    i * scenario.roundTrip / 50,
+                    () -> acquire(
+                            scenario.raisesLowestTerm
+                                    ? world.withoutOwnTerm(spec, spec.key().hashCode())
+                                    : spec));
         }
         node.machine.task(scenario.ttl * world.chance.among(0.25, 1), this::releaseHalf);
     }

@@ -57,9 +57,9 @@ final class RecipeWorld {
         return new RecipeWorld(scenario, chance, code);
     }
 
-    /** Each call gives a spec that has learnt no term yet. Some processes say that the name is short-lived. */
+    /** The specs name no term, and follow the lowest one. Some processes say that the name is short-lived. */
     LeaseSpec spec() {
-        return (world.chance.of(0.3) ? spec.shortLived() : spec).latestTerm();
+        return world.chance.of(0.3) ? spec.shortLived() : spec;
     }
 
     Participant start(Use use) {

@@ -82,6 +82,7 @@ class SimulationTest {
                         "restores",
                         "grants after a deletion by hand",
                         "raised terms forgotten",
+                        "specs that follow the lowest term",
                         "writes of sessions",
                         "crashes that keep the epoch",
                         "joins beside the record");

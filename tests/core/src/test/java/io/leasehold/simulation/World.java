@@ -233,6 +233,15 @@ final class World {
         return term;
     }
 
+    /** Where the operator raises the term of the whole store, every other application names none. Released clients cannot follow it. */
+    LeaseSpec withoutOwnTerm(LeaseSpec spec, int application) {
+        if (scenario.raisesLowestTerm && !hasReleasedClients() && application % 2 == 0) {
+            count("specs that follow the lowest term");
+            return spec;
+        }
+        return spec.latestTerm();
+    }
+
     void raiseTerm() {
         term++;
     }
