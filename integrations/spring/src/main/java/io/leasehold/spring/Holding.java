@@ -1,10 +1,15 @@
 package io.leasehold.spring;
 
 import io.leasehold.Lease;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Closes a lease when the last one who needs it has let go: the method, what it has returned, and the caller's transactions. */
+/** Closes a lease when the last one who needs it has let go: the method, what it has returned, nested calls, and the caller's transactions. */
 final class Holding {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
 
     private final Lease lease;
     private final Runnable onClosed;
@@ -25,6 +30,11 @@ final class Holding {
         users.incrementAndGet();
     }
 
+    /** Makes the caller a user. False if the last one has let go. */
+    boolean tryRetain() {
+        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    }
+
     void release() {
         if (users.decrementAndGet() == 0) {
             try {
@@ -33,5 +43,22 @@ final class Holding {
                 onClosed.run();
             }
         }
+    }
+
+    /** As {@link #release}, without blocking. The future never fails. */
+    CompletableFuture<Void> releaseAsync() {
+        if (users.decrementAndGet() > 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return lease.releaseAsync()
+                .exceptionally(error -> {
+                    LOG.warn(
+                            "the release of {} was not confirmed; the key frees when its ttl has passed: {}",
+                            lease.fence(),
+                            error.toString());
+                    return null;
+                })
+                .thenRun(onClosed)
+                .copy(); // an action does not run if somebody has cancelled its stage before
     }
 }

@@ -35,7 +35,11 @@ final class LeaseScope {
         /** Its work has returned into a transaction that is still open. */
         COMMITTING,
         /** Another thread has passed work to this one. That thread goes on, so this one has not the key for itself. */
-        INHERITED
+        INHERITED,
+        /** A publisher that has the lease is calling its subscriber, whose work is not under it. */
+        SIGNALLING,
+        /** A publisher has returned from its subscription into a transaction that is still open. The lease does not wait for that. */
+        SUBSCRIBED
     }
 
     private static final class Entry {
@@ -63,7 +67,13 @@ final class LeaseScope {
      *
      * @param holding empty while another framework decides when the lease ends
      */
-    record Own(Lease lease, Optional<Holding> holding) {}
+    record Own(Lease lease, Optional<Holding> holding) {
+
+        /** Keeps the lease until the holding is released once more. False if a subscription has just given it up. */
+        boolean tryRetain() {
+            return holding.map(Holding::tryRetain).orElse(true);
+        }
+    }
 
     private static LeaseScope require() {
         LeaseScope scope = OF_THREAD.get();
@@ -87,12 +97,15 @@ final class LeaseScope {
 
     /** The lease of the innermost work. */
     static Optional<Lease> current() {
-        return last(entry -> entry.role != Role.COMMITTING).map(entry -> entry.lease);
+        return last(entry -> entry.role == Role.WORKING || entry.role == Role.INHERITED)
+                .map(entry -> entry.lease);
     }
 
     /** The lease of a key, or any permit if the key is that of their {@linkplain RecipeKey#recipe() recipe}. */
     static Optional<Own> own(String key) {
-        Predicate<Entry> usable = entry -> entry.role != Role.INHERITED && entry.isOf(key) && entry.lease.isHeld();
+        Predicate<Entry> usable = entry -> (entry.role == Role.WORKING || entry.role == Role.COMMITTING)
+                && entry.isOf(key)
+                && entry.lease.isHeld();
         return last(usable.and(entry -> entry.holding.isPresent()))
                 .or(() -> last(usable))
                 .map(entry -> new Own(entry.lease, entry.holding));
@@ -116,10 +129,11 @@ final class LeaseScope {
 
     private Stream<Lease> leases() {
         Set<String> ownKeys = entries.stream()
-                .filter(entry -> entry.role != Role.INHERITED)
+                .filter(entry -> entry.role != Role.INHERITED && entry.role != Role.SIGNALLING)
                 .map(entry -> entry.lease.key())
                 .collect(Collectors.toSet());
         return entries.stream()
+                .filter(entry -> entry.role != Role.SIGNALLING)
                 .filter(entry -> entry.role != Role.INHERITED || !ownKeys.contains(entry.lease.key()))
                 .map(entry -> entry.lease);
     }
@@ -138,15 +152,59 @@ final class LeaseScope {
             return;
         }
         entry.role = Role.COMMITTING;
+        removeAfterTransactions(entry, () -> entry.holding.ifPresent(Holding::release));
+    }
+
+    private void removeAfterTransactions(Entry entry, Runnable then) {
         Runnable end = () -> {
             entries.remove(entry);
             forgetIfEmpty();
-            entry.holding.ifPresent(Holding::release);
+            then.run();
         };
         if (HAS_TRANSACTIONS) {
             OpenTransactions.afterAll(end);
         } else {
             end.run();
+        }
+    }
+
+    /** The time in which a thread subscribes to the work of a reactive method. It does not keep the lease, which may end on any thread. */
+    static final class Subscribing {
+        private final LeaseScope scope = require();
+        private final Entry entry;
+
+        Subscribing(Own own) {
+            entry = new Entry(own.lease(), own.holding(), Role.WORKING);
+            scope.entries.add(entry);
+        }
+
+        /** Runs code of the subscriber, on any thread. */
+        void outside(Runnable signal) {
+            runAs(Role.SIGNALLING, signal);
+        }
+
+        /** Runs code of the method, on any thread. The subscriber may call it back, to ask for more. */
+        void inside(Runnable request) {
+            runAs(Role.WORKING, request);
+        }
+
+        private void runAs(Role role, Runnable task) {
+            if (OF_THREAD.get() != scope || entry.role == Role.SUBSCRIBED) {
+                task.run();
+                return;
+            }
+            Role before = entry.role;
+            entry.role = role;
+            try {
+                task.run();
+            } finally {
+                entry.role = before;
+            }
+        }
+
+        void end() {
+            entry.role = Role.SUBSCRIBED;
+            scope.removeAfterTransactions(entry, () -> {});
         }
     }
 

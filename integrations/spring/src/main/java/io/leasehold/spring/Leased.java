@@ -20,14 +20,14 @@ import java.lang.annotation.Target;
  * <p><b>If another instance holds the key</b>, a method that returns nothing is skipped, and a {@link LeaseSkippedEvent} is published. Any other method
  * throws {@link io.leasehold.LeaseHeldByOtherException}. {@link #ifTaken()} changes that.
  *
- * <p><b>Once per firing.</b> If the method has {@code @Scheduled(cron = ...)}, each firing runs on one instance, however short the job is. The same
+ * <p><b>Once per scheduled run.</b> If the method has {@code @Scheduled(cron = ...)}, one instance does each run, however short the job is. The same
  * holds for a cron schedule that is made in code, if the method may be skipped and does not wait.
  * The clocks of the instances may differ by a minute. With {@code fixedRate} and {@code fixedDelay}, each instance has a schedule of its own; then
  * set {@link #atLeastFor()}.
  *
  * <p><b>The lease</b> lasts until the method has returned and the caller's transaction has ended. If it returns a
  * {@link java.util.concurrent.CompletionStage}, the lease lasts until that is complete. A {@code Mono}, a {@code Flux} and a Kotlin {@code suspend}
- * function hold it from each subscription until they end or are cancelled. {@link CurrentLease} gives it to the code that runs under it. Parameters of type
+ * function hold it from each subscription until they end or are cancelled. Their subscribers do not work under it. {@link CurrentLease} gives it to the code that runs under it. Parameters of type
  * {@link io.leasehold.Lease} and {@link io.leasehold.Fence} are filled in, whatever the caller passes. A call on a thread that works
  * under a lease of the same key needs no other one.
  *
@@ -48,7 +48,7 @@ public @interface Leased {
 
     /**
      * How many calls may run at a time, over all instances. Each holds one of the {@link io.leasehold.recipe.Permits} of the key, and all other
-     * attributes hold for that permit. Each firing of a cron job still runs once, but may overlap with earlier ones. A call on a thread that works under a
+     * attributes hold for that permit. Each scheduled run of a cron job is still done once, but may overlap with earlier ones. A call on a thread that works under a
      * permit of the same key needs no other one.
      *
      * <p>A call throws {@link io.leasehold.recipe.CountMismatchException} while a holder counts on another number. A plain lease of the key does not
@@ -102,13 +102,13 @@ public @interface Leased {
 
     /**
      * Whether the key is used for a moment and probably never again, as {@code "order/#{#order.id}"} is. Its record is then deleted soon after the call,
-     * see {@link io.leasehold.LeaseSpec#shortLived}. The firings of a cron job ignore this, because their record tells which one ran last.
+     * see {@link io.leasehold.LeaseSpec#shortLived}. A cron job ignores this, because its record tells which run was the last.
      *
      * @return false if the record stays for the client's retention
      */
     boolean shortLived() default false;
 
-    /** What a call does if somebody else has the key. A firing that another instance runs is always skipped. */
+    /** What a call does if somebody else has the key. A scheduled run that another instance does is always skipped. */
     enum IfTaken {
         /** Skips a cron job and a method that returns nothing, and throws for any other. */
         DEFAULT,

@@ -36,8 +36,12 @@ final class LeasedInterceptor implements MethodInterceptor {
             return new ReactiveCall(call, method, key, admission, this::begin).publisher();
         }
         Optional<LeaseScope.Own> own = LeaseScope.own(method.scopeOf(key));
-        if (own.isPresent()) {
-            return proceed(call, method, own.get().lease(), own.get().holding());
+        if (own.isPresent() && own.get().tryRetain()) {
+            try {
+                return proceed(call, method, own.get().lease(), own.get().holding());
+            } finally {
+                own.get().holding().ifPresent(Holding::release);
+            }
         }
         Runnable end = begin(); // before the admission: a cron job is either waited for, or left to another instance
         Optional<Lease> lease = Optional.empty();

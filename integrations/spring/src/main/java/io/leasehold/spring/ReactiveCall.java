@@ -4,6 +4,7 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LossReason;
+import io.leasehold.spring.LeaseScope.Own;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -12,7 +13,6 @@ import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A call of a {@link Leased} method that does its work for each subscriber. Each subscription has a lease, and blocks no event loop for it. */
 final class ReactiveCall {
@@ -38,41 +38,34 @@ final class ReactiveCall {
 
     Object publisher() {
         Flux<Object> work = Flux.deferContextual(context -> {
-            Optional<Lease> own =
-                    context.<Lease>getOrEmpty(new Held(method.scopeOf(key))).filter(Lease::isHeld);
-            return own.map(this::proceed)
-                    .or(() -> LeaseScope.own(method.scopeOf(key)).map(this::proceedUnder))
+            String scope = method.scopeOf(key);
+            return context.<Own>getOrEmpty(new Held(scope))
+                    .filter(own -> own.lease().isHeld())
+                    .or(() -> LeaseScope.own(scope))
+                    .filter(Own::tryRetain)
+                    .map(this::proceedNested)
                     .orElseGet(() ->
                             Flux.usingWhen(Mono.fromSupplier(Subscription::new), Subscription::run, Subscription::end));
         });
         return method.kind() == LeasedMethod.Kind.MONO ? work.singleOrEmpty() : work;
     }
 
-    /** A blocking method of the same key subscribes, and may return before this ends. */
-    private Flux<Object> proceedUnder(LeaseScope.Own own) {
-        own.holding().ifPresent(Holding::retain);
+    /** A method of the same key subscribes, and may end before this does. */
+    private Flux<Object> proceedNested(Own own) {
         return Flux.usingWhen(
-                Mono.just(own.lease()),
+                Mono.just(own),
                 this::proceed,
-                lease -> blocking(() -> own.holding().ifPresent(Holding::release)));
+                unused -> own.holding()
+                        .map(holding -> Mono.fromFuture(holding.releaseAsync()))
+                        .orElse(Mono.empty()));
     }
 
-    private static Mono<Void> blocking(Runnable task) {
-        return Mono.<Void>fromRunnable(task).subscribeOn(Schedulers.boundedElastic());
-    }
-
-    /** Calls the method and subscribes to its result, with the lease on the thread until the work leaves that. */
+    /** Calls the method and subscribes to its result. */
     @SuppressWarnings("unchecked") // values only pass through
-    private Flux<Object> proceed(Lease lease) {
-        Publisher<Object> underLease = subscriber -> {
-            Runnable leave = LeaseScope.enter(lease, Optional.empty());
-            try {
-                Flux.defer(() -> (Publisher<Object>) invoke(lease)).subscribe(subscriber);
-            } finally {
-                leave.run();
-            }
-        };
-        return Flux.from(underLease).contextWrite(context -> context.put(new Held(method.scopeOf(key)), lease));
+    private Flux<Object> proceed(Own own) {
+        Flux<Object> work = Flux.defer(() -> (Publisher<Object>) invoke(own.lease()));
+        return Flux.from(new WorkUnderLease(own, work))
+                .contextWrite(context -> context.put(new Held(method.scopeOf(key)), own));
     }
 
     private Publisher<?> invoke(Lease lease) {
@@ -89,6 +82,10 @@ final class ReactiveCall {
     private final class Subscription {
         private final Runnable onEnd = onBegin.get();
         private final Admission.Asked asked = ask();
+
+        /** Empty if the firing is skipped. */
+        private final CompletableFuture<Optional<Holding>> granted =
+                asked.lease().thenApply(lease -> Optional.ofNullable(lease).map(held -> new Holding(held, onEnd)));
 
         private Admission.Asked ask() {
             try {
@@ -116,12 +113,15 @@ final class ReactiveCall {
         }
 
         private Flux<Object> run() {
-            return Mono.fromFuture(asked.lease(), true)
+            return Mono.fromFuture(granted, true)
+                    .flatMap(Mono::justOrEmpty)
                     .onErrorResume(
                             LeaseHeldByOtherException.class,
                             refusal -> Mono.fromRunnable(() -> asked.onRefusal().accept(refusal)))
-                    .flatMapMany(lease ->
-                            method.mayBeInterrupted() ? proceed(lease).takeUntilOther(loss(lease)) : proceed(lease));
+                    .flatMapMany(holding -> {
+                        Flux<Object> work = proceed(new Own(holding.lease(), Optional.of(holding)));
+                        return method.mayBeInterrupted() ? work.takeUntilOther(loss(holding.lease())) : work;
+                    });
         }
 
         private Mono<Object> loss(Lease lease) {
@@ -133,15 +133,14 @@ final class ReactiveCall {
 
         private Mono<Void> end() {
             asked.lease().cancel(false);
-            return blocking(() -> {
-                try {
-                    Optional.ofNullable(
-                                    asked.lease().exceptionally(error -> null).join())
-                            .ifPresent(Lease::close);
-                } finally {
-                    onEnd.run();
-                }
-            });
+            CompletableFuture<Void> ended = granted.exceptionally(error -> Optional.empty())
+                    .thenCompose(holding -> holding.map(Holding::releaseAsync).orElseGet(this::endWithoutLease));
+            return Mono.fromFuture(ended, true);
+        }
+
+        private CompletableFuture<Void> endWithoutLease() {
+            onEnd.run();
+            return CompletableFuture.completedFuture(null);
         }
     }
 }
