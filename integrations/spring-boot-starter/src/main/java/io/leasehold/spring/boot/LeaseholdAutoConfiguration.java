@@ -37,6 +37,7 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 @Import({
     Migrations.class,
     FencedTransactionsConfiguration.class,
+    GatePruningConfiguration.class,
     MetricsConfiguration.class,
     EndpointConfiguration.class,
     Boot3Health.class,

@@ -1,6 +1,7 @@
 package io.leasehold.spring.boot;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -10,10 +11,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param atMostFor after how long the lease of a method that hangs is lost; no limit if not set
  * @param gateTimeout how long a fenced statement waits for a transaction of another holder
+ * @param gatePrunePrefixes how the keys begin whose rows are deleted from the gate once the store has forgotten them, such as order/. A star stands for all keys
+ * @param gatePruneInterval the longest time between two prunings of an instance
  * @param shareHeartbeatsFrom from how many leases on one request extends them all
  */
 @ConfigurationProperties("leasehold")
 record LeaseholdLimits(
         @Nullable Duration atMostFor,
         @DefaultValue("10s") Duration gateTimeout,
+        @DefaultValue List<String> gatePrunePrefixes,
+        @DefaultValue("1h") Duration gatePruneInterval,
         @DefaultValue("8") int shareHeartbeatsFrom) {}
