@@ -234,7 +234,7 @@ final class AdminCommands {
             description = """
                     The old provider may have given more tokens after the export. So the whole store gets a new lowest term, \
                     which must be higher than every term that was ever used. It also holds for keys that are not in FILE. \
-                    After the import, holders need --term with this term, a higher one, or 'latest'.
+                    Holders that name no term use it by themselves. Holders that name a lower one are refused.
 
                     Stop the holders first: the import does not take over leases. It changes nothing if FILE is not complete, \
                     or has a line of more than 64 KiB. You can repeat it.

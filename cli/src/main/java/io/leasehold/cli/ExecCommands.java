@@ -30,8 +30,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The commands that run COMMAND: {@code exec} under a lease, {@code elect} at each election, {@code gate} behind a gate. */
 final class ExecCommands {
@@ -76,6 +78,8 @@ final class ExecCommands {
                       leasehold exec nightly-report -- ./job.sh
                     Run a job only if nobody else runs it:
                       leasehold exec --wait 0 nightly-report -- ./job.sh
+                    Run a cron job once, although every host starts it:
+                      leasehold exec --at-least-for 1m nightly-report -- ./job.sh
                     Wait as a standby that takes over:
                       leasehold exec --wait forever leader -- ./serve.sh
                     Run at most three exports at a time:
@@ -87,14 +91,24 @@ final class ExecCommands {
                       leasehold exec demo -- sh -c 'echo "I am $LEASEHOLD_TOKEN"'""",
             customSynopsis = """
                     leasehold exec [--provider URI] [--ttl TIME] [--wait TIME] [--term N|latest]
-                                          [--grace TIME] [--at-most-for TIME] [--short-lived] [--json]
+                                          [--grace TIME] [--at-least-for TIME] [--at-most-for TIME]
+                                          [--short-lived] [--json]
                                           [--permits N | --shared | --exclusive] KEY -- COMMAND...""")
     static final class ExecCommand extends LeasedCommand {
 
         @Option(names = "--wait", paramLabel = "TIME", defaultValue = "1m", description = """
                 How long to wait for KEY. 0 tries once; forever never gives up. If the holder has died, \
-                leasehold stays for its ttl and takes over, or for two if a named successor does not come. Default: ${DEFAULT-VALUE}.""")
+                leasehold stays for its ttl and takes over, or for two if a named successor does not come. \
+                Default: ${DEFAULT-VALUE}, or 0 with --at-least-for.""")
         private Duration timeout = Arguments.FOREVER;
+
+        @Option(names = "--at-least-for", paramLabel = "TIME", description = """
+                Keep KEY taken for this time after its grant, even if COMMAND ends earlier. leasehold does not stay for it. \
+                For a cron job, choose more than the clocks of the hosts differ, and less than the time to the next run.""")
+        private @Nullable Duration atLeastFor;
+
+        @Spec
+        private @Nullable CommandSpec parsed;
 
         @Option(names = "--short-lived", description = """
                 Delete the record of KEY at the end, because KEY is probably never used again. Its tokens still grow.""")
@@ -108,12 +122,23 @@ final class ExecCommands {
             validate();
             recipe.validate(spec());
             Arguments.requireAtLeast(Duration.ZERO, "--wait", timeout);
-            return acquireAndRun(new ChildProcess.Signals(), timeout, lease -> {});
+            if (atLeastFor != null) {
+                Arguments.requireAtLeast(Duration.ZERO, "--at-least-for", atLeastFor);
+            }
+            return acquireAndRun(new ChildProcess.Signals(), waitTime(), lease -> {});
+        }
+
+        /** A host that waited for the end of --at-least-for would run the job again. */
+        private Duration waitTime() {
+            boolean isNamed =
+                    parsed != null && parsed.commandLine().getParseResult().hasMatchedOption("--wait");
+            return atLeastFor == null || isNamed ? timeout : Duration.ZERO;
         }
 
         @Override
         LeaseSpec spec() {
-            return isShortLived ? super.spec().shortLived() : super.spec();
+            LeaseSpec spec = isShortLived ? super.spec().shortLived() : super.spec();
+            return atLeastFor == null ? spec : spec.minimumHold(atLeastFor);
         }
 
         @Override
@@ -213,10 +238,10 @@ final class ExecCommands {
                 End the lease after this time, so that a COMMAND that hangs is stopped as after any loss. Default: no limit.""")
         private @Nullable Duration atMostFor;
 
-        @Option(names = "--term", paramLabel = "N", defaultValue = "1", description = """
+        @Option(names = "--term", paramLabel = "N", description = """
                 The replication term of your database. Refused if a higher term was published. Use 'latest' to accept the \
-                published term. Default: ${DEFAULT-VALUE}.""")
-        private String term = "1";
+                term of KEY. Default: the lowest term of the provider, which is 1 until an import raises it.""")
+        private @Nullable String term;
 
         @Mixin
         final ExitCode exitCodes = new ExitCode();
@@ -237,6 +262,9 @@ final class ExecCommands {
         LeaseSpec spec() {
             LeaseSpec spec = LeaseSpec.of(key).ttl(ttl).waitOutDeadHolder();
             spec = atMostFor == null ? spec : spec.atMostFor(atMostFor);
+            if (term == null) {
+                return spec;
+            }
             return term.equals("latest") ? spec.latestTerm() : spec.term(Arguments.term(term));
         }
 

@@ -3,6 +3,7 @@ package io.leasehold.cli;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseRecord;
 import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,6 +110,8 @@ final class Import {
                 name(damage);
             }));
         } catch (UnsupportedOperationException e) {
+            // holders that name no term find it there when one of the imported keys refuses them
+            LeaseRecord unused = admin.publishTerm(LeaseAdmin.CLEANUP, term, TIMEOUT);
             return OptionalLong.empty();
         } finally {
             console.progress("");

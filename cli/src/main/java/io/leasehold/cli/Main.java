@@ -43,7 +43,7 @@ public final class Main {
 
     /** In the order of {@code --help}. */
     static final List<String> COMMANDS = List.of(
-            "exec elect gate inspect list watch top ui doctor load revoke forget export import raft providers check tck completion help"
+            "exec elect gate inspect list watch top ui doctor load revoke forget prune export import raft providers check tck completion help"
                     .split(" ", -1));
 
     private static final List<String> WITH_JOB = List.of("exec", "elect", "gate");
@@ -149,6 +149,7 @@ public final class Main {
             case "load" -> new LoadCommand();
             case "revoke" -> new AdminCommands.RevokeCommand();
             case "forget" -> new AdminCommands.ForgetCommand();
+            case "prune" -> new PruneCommand();
             case "export" -> new AdminCommands.ExportCommand();
             case "import" -> new AdminCommands.ImportCommand();
             case "raft" -> new CommandLine(new RaftCommand(console)).addSubcommand(new RaftCommand.Start(console));
