@@ -146,8 +146,13 @@ public final class Partitions implements AutoCloseable {
 
     /** The partitions that this worker holds now, with their leases. No I/O. */
     public SortedMap<Integer, Lease> owned() {
-        SortedMap<Integer, Lease> held = new TreeMap<>(owned);
-        held.values().removeIf(lease -> !lease.isHeld());
+        SortedMap<Integer, Lease> held = new TreeMap<>();
+        // a TreeMap that copies a sorted map counts it first, and fails if a round removes a partition meanwhile
+        owned.forEach((partition, lease) -> {
+            if (lease.isHeld()) {
+                held.put(partition, lease);
+            }
+        });
         return Collections.unmodifiableSortedMap(held);
     }
 

@@ -253,4 +253,25 @@ class RecipesOnThreadsTest {
         assertThat(RecipeKey.parse("orders/~permits")).isEmpty();
         assertThat(Partitions.partitionOf("123456789", 4_096)).isEqualTo(0xCBF43926L % 4_096);
     }
+
+    @Test
+    void thePartitionsOfAWorkerCanBeListedWhileItGivesThemUp() throws Exception {
+        Partitions.Listener idle = new Partitions.Listener() {
+            @Override
+            public void onAssigned(int partition, Lease lease) {}
+
+            @Override
+            public void onRevoked(int partition, Lease lease) {}
+        };
+        Partitions worker = Partitions.start(a, NAME.ttl(Duration.ofSeconds(8)), 2_000, idle);
+        await().atMost(LONG).until(() -> worker.owned().size() == 2_000);
+
+        CompletableFuture<Void> closed = worker.closeAsync().toCompletableFuture();
+        for (int before = 2_000; !closed.isDone(); ) {
+            int now = worker.owned().size();
+            assertThat(now).isLessThanOrEqualTo(before);
+            before = now;
+        }
+        assertThat(worker.owned()).isEmpty();
+    }
 }
