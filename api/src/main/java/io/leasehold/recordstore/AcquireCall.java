@@ -125,7 +125,7 @@ final class AcquireCall extends Call<AcquireResult> {
     /** Adds what proves that this process is gone and, to a new waiter, where it is notified of its turn. */
     private LeaseRecord signed(LeaseRecord before, LeaseRecord next) {
         LeaseRecord.Builder signed = next.toBuilder();
-        if (names(next)) {
+        if (names(next) && !LeaseRules.isMinimumHold(next)) { // that must outlast this process
             memory.identity().ifPresent(signed::process);
         }
         if (joins(before, next)) {

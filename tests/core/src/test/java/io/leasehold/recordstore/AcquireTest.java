@@ -14,8 +14,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
@@ -224,6 +226,22 @@ class AcquireTest {
         assertThat(bench.record().orElseThrow().process()).contains("process-b");
         assertThat(bench.acquire(a, request("a", 2))).isInstanceOf(HeldByOther.class);
         assertThat(bench.acquire(bench.b, request("c", 2))).isInstanceOf(HeldByOther.class);
+    }
+
+    @Test
+    void theRestOfAMinimumHoldOutlastsItsProcess() throws Exception {
+        RecordStoreProvider a =
+                bench.builder().witness(new FixedWitness("process-a", "")).build();
+        RecordStoreProvider b = bench.builder()
+                .witness(new FixedWitness("process-b", "process-a"))
+                .build();
+        try (LeaseClient client =
+                LeaseClient.builder().provider(a).clock(bench.clock).open()) {
+            client.acquire(LeaseSpec.of(request("a", 0).key()).minimumHold(Duration.ofHours(1)))
+                    .close();
+        }
+
+        assertThat(bench.acquire(b, request("b", 2))).isInstanceOf(HeldByOther.class);
     }
 
     @Test
