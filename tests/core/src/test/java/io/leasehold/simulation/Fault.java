@@ -94,5 +94,6 @@ enum Fault {
         world.isStormy = false;
         world.network.steer(world.network::calm);
         world.run(aftermath, 100);
+        world.operator.finishRaise();
     }
 }
