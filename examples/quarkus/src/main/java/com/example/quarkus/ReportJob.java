@@ -1,0 +1,37 @@
+package com.example.quarkus;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.ScheduledJob;
+import io.quarkus.runtime.Startup;
+import io.quarkus.scheduler.Scheduled;
+import io.quarkus.scheduler.ScheduledExecution;
+import jakarta.inject.Singleton;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Every instance is scheduled, and one of them writes each report. */
+@Startup
+@Singleton
+class ReportJob {
+
+    private final ScheduledJob job;
+
+    ReportJob(LeaseClient leases) {
+        Duration ttl = Duration.ofSeconds(3); // shorter than the schedule, so that a crash does not cost the next run
+        job = ScheduledJob.of(leases, LeaseSpec.of("report").ttl(ttl));
+    }
+
+    @Scheduled(cron = "0/5 * * * * ?")
+    void report(ScheduledExecution execution) throws InterruptedException {
+        Instant scheduledTime = execution.getScheduledFireTime();
+        Optional<Lease> run = job.tryAcquire(scheduledTime);
+        if (run.isPresent()) {
+            try (Lease lease = run.get()) {
+                System.out.println("report of " + scheduledTime + " with token " + lease.token());
+            }
+        }
+    }
+}
