@@ -5,11 +5,12 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The one value worth passing to the resource with each write, also across a network: which key, how recent, and which grant.
- * A gate accepts a fence whose token is above the highest it saw, or equal to it with the same lease id (rule 3.6).
+ * What a holder passes to the resource with each write, also across a network: the key, the fencing token and the lease
+ * id. A gate accepts a fence whose token is above the highest one that it has seen, or equal to it with the same lease
+ * id.
  *
  * @param token the grant's token
- * @param leaseId the grant's lease id; tells two grants apart should a back end that lost its memory repeat a token
+ * @param leaseId the grant's lease id; distinguishes two grants if a store has lost data and repeats a token
  */
 public record Fence(String key, FencingToken token, LeaseId leaseId) {
 

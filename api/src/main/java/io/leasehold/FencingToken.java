@@ -4,13 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * The ordered proof of recency: of two grants of one key, the later has the greater token, for ever (promise P2, rules 3.1 to
- * 3.5). A resource that remembers the greatest token it saw refuses every older writer.
+ * The number that orders the grants of a key: a later grant always has a greater token. A resource that remembers the
+ * greatest token that it has seen can refuse every older writer.
  *
- * <p>The order is lexicographic. {@link #toBytes()} and {@link #text()} sort the same way byte by byte.
+ * <p>Tokens compare by term first, and then by generation. {@link #toBytes()} and {@link #text()} sort the same way
+ * byte by byte.
  *
  * @param term the database's own replication epoch as the holder gave it, at least 1
- * @param generation the count of grants of the key, at least 1
+ * @param generation grows with each grant of the key, but not always by one; at least 1
  */
 public record FencingToken(long term, long generation) implements Comparable<FencingToken> {
 

@@ -6,8 +6,8 @@ import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Who holds a lease, for people to read. It gives no right: ownership is decided by the {@link LeaseId} alone (rule 1.3), so
- * two processes of one name exclude each other.
+ * Who holds a lease, for people to read. It gives no right: ownership is decided by the {@link LeaseId} alone, so two
+ * processes of one name exclude each other.
  *
  * @param text 1 to {@value #MAX_BYTES} UTF-8 bytes, without control characters and lone surrogates
  */

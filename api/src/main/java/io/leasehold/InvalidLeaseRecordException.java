@@ -1,8 +1,9 @@
 package io.leasehold;
 
 /**
- * What the back end stores for a key is not a record this version can read: damaged, foreign, or of a newer format (rule 13.4).
- * It is never treated as free and never overwritten. <b>Decision:</b> an operator must look at it.
+ * The stored record of a key cannot be read: it is damaged, belongs to another program, or has a newer format. The
+ * client neither overwrites it nor treats the key as free. A retry does not help; an operator has to examine the
+ * record.
  */
 public final class InvalidLeaseRecordException extends LeaseException {
 

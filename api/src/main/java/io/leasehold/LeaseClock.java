@@ -3,8 +3,8 @@ package io.leasehold;
 import java.util.OptionalLong;
 
 /**
- * The only source of time in this SDK (rules 11.1 to 11.3). Three readings are kept apart because each lies in its own way:
- * monotonic time may stop while the machine is suspended, boot time counts suspends but is coarse, wall time may step.
+ * The only source of time in this SDK. It has three readings, because each can be wrong in its own way: monotonic time
+ * may stop while the machine is suspended, boot time counts suspends but is coarse, wall time may step.
  *
  * <p>All methods may be called from any thread, at any rate, and never block on I/O other than the kernel's own clock files.
  * Tests use a clock that is advanced by hand.
@@ -16,9 +16,7 @@ public interface LeaseClock {
         return SystemLeaseClock.INSTANCE;
     }
 
-    /**
-     * As {@link System#nanoTime()}: only differences have a meaning. May stand still while the machine is suspended.
-     */
+    /** As {@link System#nanoTime()}: only differences have a meaning. May stop while the machine is suspended. */
     long nanoTime();
 
     /** As {@link System#currentTimeMillis()}: for people, and to notice that the machine was suspended. */
@@ -26,7 +24,7 @@ public interface LeaseClock {
 
     /**
      * Time since boot in nanoseconds, suspends included. A reading is never ahead of the truth and at most 10 ms behind
-     * it. Empty where the platform does not tell it.
+     * it. Empty where the platform does not report it.
      */
     OptionalLong bootNanos();
 

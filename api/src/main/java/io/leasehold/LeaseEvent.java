@@ -23,7 +23,7 @@ public sealed interface LeaseEvent {
     /**
      * An attempt was granted.
      *
-     * @param validUntil when the belief in it ends without a beat, on the same clock
+     * @param validUntil when the lease stops being valid unless a heartbeat is confirmed, on the same clock
      * @param waited from the caller's call to the grant
      * @param nanoTime when the answer was taken
      */
@@ -50,9 +50,12 @@ public sealed interface LeaseEvent {
             UNAVAILABLE,
             /** It may have been granted; the same attempt is repeated or given up. */
             UNKNOWN,
-            /** It was granted, but too late to be used, and was given back (rule 5.2). */
+            /** It was granted, but too late to be used, and was given back. */
             TOO_LATE,
-            /** It was granted with a token that this client has seen before, and was given back: the back end lost its memory. */
+            /**
+             * It was granted with a token that this client has seen before, and was given back: the store has lost
+             * data.
+             */
             TOKEN_REPEATED
         }
     }
@@ -60,7 +63,7 @@ public sealed interface LeaseEvent {
     /**
      * A heartbeat was confirmed.
      *
-     * @param validUntil when the belief in it ends without a further beat, on the same clock
+     * @param validUntil when the lease stops being valid unless another heartbeat is confirmed, on the same clock
      * @param took from before the request to the answer
      * @param nanoTime when the answer was taken
      */
@@ -69,7 +72,7 @@ public sealed interface LeaseEvent {
     /**
      * A heartbeat was not confirmed in time; the lease is at risk.
      *
-     * @param remaining how long it may still be believed to be held
+     * @param remaining how long the lease is still valid
      * @param took from before the request until it was given up; zero if none was sent
      * @param cause the driver's error, if there was one
      * @param nanoTime when the lack of an answer was noticed

@@ -3,9 +3,9 @@ package io.leasehold;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The root of the errors of this SDK: unchecked, one leaf per decision that the caller must take. Each leaf carries facts to
- * decide by, not only text. Wrong arguments are {@link IllegalArgumentException}s, use after close is an
- * {@link IllegalStateException}.
+ * The base class of Leasehold's exceptions, which are unchecked. Each subclass asks for another reaction of the caller,
+ * and has accessors for the facts behind its message. A wrong argument throws {@link IllegalArgumentException} instead,
+ * and a call on a closed client throws {@link IllegalStateException}.
  */
 public abstract class LeaseException extends RuntimeException {
 

@@ -1,8 +1,9 @@
 package io.leasehold;
 
 /**
- * The key's term is above the caller's: this process was deposed as writer of its database (rules 4.1 to 4.4).
- * <b>Decision:</b> adopt the new term from the database first; trying again with the old one can never succeed.
+ * The caller's {@linkplain LeaseSpec#term(long) term} is lower than the one that was published for the key or for the
+ * whole store. Either the caller's database has another writer now, or an operator has raised the term. A retry with
+ * the same term never succeeds, so get the new term first.
  */
 public final class LeaseFencedException extends LeaseException {
 
@@ -28,7 +29,7 @@ public final class LeaseFencedException extends LeaseException {
         return attemptedTerm;
     }
 
-    /** The term published for the key: the least one that can acquire it. */
+    /** The term published for the key: the lowest one that can acquire it. */
     public long currentTerm() {
         return currentTerm;
     }

@@ -4,8 +4,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Patience ran out while somebody else held the key. <b>Decision:</b> do something else, or try again no sooner than
- * {@link #retryAfter()}. Nothing was granted and nothing is left behind.
+ * The caller's timeout ended while somebody else held the key. Nothing was granted, and nothing is left behind. Skip
+ * the work, or try again later: {@link #retryAfter()} says when the lease ends if its holder neither extends nor
+ * releases it.
  */
 public final class LeaseHeldByOtherException extends LeaseException {
 

@@ -6,8 +6,8 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * 128 random bits, new for every attempt to acquire. Ownership is decided by it alone (rule 1.3), and one id never gets two
- * tokens (rules 3.1 and 10.5). It guards against error, not against malice: whoever may write the back end may do anything.
+ * 128 random bits, new for every attempt to acquire. Ownership is decided by it alone, and one id never gets two
+ * tokens. It guards against error, not against malice: whoever may write the back end may do anything.
  *
  * @param high the first 64 bits
  * @param low the last 64 bits

@@ -3,7 +3,8 @@ package io.leasehold;
 import java.time.Duration;
 
 /**
- * The lease is not held any more. <b>Decision:</b> stop writing now; a successor may already be writing. Acquire anew to go on.
+ * The lease is not held any more, or not for as long as the caller requires. Stop writing now, because a successor may
+ * be writing already. A lost lease never comes back: release it, and acquire the key again.
  */
 public final class LeaseLostException extends LeaseException {
 

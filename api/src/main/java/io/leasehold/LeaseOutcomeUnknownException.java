@@ -3,9 +3,10 @@ package io.leasehold;
 import org.jspecify.annotations.Nullable;
 
 /**
- * No answer came, and the operation may or may not have taken effect. <b>Decision:</b> for an acquire, treat the key as held by
- * nobody you know of until its ttl has passed; for a release, nothing: the lease is not held here any more and expires there.
- * Repeating the operation with the same lease id is always safe.
+ * No answer came, so the request may or may not have taken effect. The caller holds no lease, and may try again.
+ *
+ * <p>After an acquire, the client gives the attempt up in the background. After a release, it repeats the release in
+ * the background. If that fails too, the key stays taken until its ttl has passed.
  */
 public final class LeaseOutcomeUnknownException extends LeaseException {
 

@@ -8,20 +8,20 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The published state of a key. Its generation only grows. Free, released and expired are states of it. A record has no ttl: it stays until the
- * key is forgotten ({@link LeaseAdmin#forget}). A key that was never used is a record of generation 0.
+ * The published state of a key. Its generation only grows. Free, released and expired are states of it. A record has no
+ * ttl: it stays until it is deleted ({@link LeaseAdmin#forget}). A key that was never used is a record of generation 0.
  *
  * @param term the highest term ever published for the key, at least 1
  * @param grantedTerm the term of the current or last grant, at most {@code term}; 1 if never granted
  * @param generation the count of grants; 0 if never granted
  * @param leaseId the only proof of ownership; empty when the key is free
  * @param holder who was granted last, for people
- * @param ttl how long the current grant lasts without a beat; {@link Duration#ZERO} if never granted
+ * @param ttl how long the current grant lasts without a heartbeat; {@link Duration#ZERO} if never granted
  * @param beat the count of heartbeats of the current grant
  * @param acquiredAt when the last grant was made, by a wall clock, for people
- * @param expiresAt when the grant ends without a further beat, by a wall clock, for people
+ * @param expiresAt when the grant ends without a further heartbeat, by a wall clock, for people
  * @param lastReleased the lease id released or given up last; makes a release repeatable
- * @param incarnation which life of the back end wrote this; empty where the back end has only one
+ * @param incarnation the server epoch in which this was written; empty if the store has no epochs
  * @param reservedFor the successor named by the last release, for whom the key stays reserved for one ttl. While the key is held: the successor
  *     that an operator has named
  * @param revoked that and by whom the current or last grant was taken away
@@ -29,7 +29,7 @@ import java.util.OptionalInt;
  * @param attributes small texts published with the grant, such as the leader's address
  * @param queue who waits for the key, first come, first served. The write that releases the key grants it to the first
  * @param claim how long the current grant lasts until its first heartbeat, if a release made it; else zero
- * @param mailbox where the store tells the holder of its grant, in the write that makes it; else empty
+ * @param mailbox where the store notifies the holder of its grant, in the write that makes it; else empty
  * @param session what keeps the lease as well, together with others of its client, and its slot there; else empty
  */
 public record LeaseRecord(
@@ -64,7 +64,7 @@ public record LeaseRecord(
      * A place in the queue, with all that a grant needs. Its term is that of the record: a higher term empties the queue.
      *
      * @param leaseId of the attempt; the grant gets it
-     * @param mailbox where the store tells this waiter that its turn has come; empty if it tells everybody
+     * @param mailbox where the store notifies this waiter that its turn has come; empty if it notifies everybody
      */
     public record Waiter(
             LeaseId leaseId,

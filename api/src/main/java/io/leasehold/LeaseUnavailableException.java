@@ -2,9 +2,7 @@ package io.leasehold;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The back end could not be asked, and surely nothing changed there. <b>Decision:</b> retry freely.
- */
+/** The store could not be reached or refused the request, and surely nothing changed there. It is safe to try again. */
 public final class LeaseUnavailableException extends LeaseException {
 
     private static final long serialVersionUID = 1L;

@@ -2,7 +2,10 @@ package io.leasehold;
 
 /** Why a lease ended. */
 public enum LossReason {
-    /** No beat was confirmed in time, or {@link LeaseSpec#atMostFor} is over; whether somebody else holds the key now is not known. */
+    /**
+     * No heartbeat was confirmed in time, or {@link LeaseSpec#atMostFor} is over; whether somebody else holds the key
+     * now is not known.
+     */
     EXPIRED,
     /** The record names a later grant. */
     TAKEN_OVER,

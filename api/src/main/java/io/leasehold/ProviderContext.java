@@ -12,13 +12,13 @@ public interface ProviderContext {
     LeaseScheduler scheduler();
 
     /**
-     * Reports that the live back end does not give what the provider declares (rule 14.2), at start or later.
+     * Reports that the live back end does not give what the provider declares, at start or later.
      *
      * @param reason the setting or version that prevents it
      */
     void withdrawn(Capability capability, String reason);
 
-    /** Reports that the live back end gives a withdrawn capability again (rule 14.2). The default logs it. */
+    /** Reports that the live back end gives a withdrawn capability again. The default logs it. */
     default void restored(Capability capability) {
         LoggerFactory.getLogger(ProviderContext.class).info("capability {} is kept again", capability);
     }

@@ -211,7 +211,7 @@ public final class ProviderSettings {
     }
 
     /**
-     * Refuses settings that the provider does not know and values that cannot be read (rule 13.2). A provider that knows
+     * Refuses settings that the provider does not know and values that cannot be read. A provider that knows
      * {@link Tls#CA} takes an {@link SSLContext} too.
      *
      * @param known every setting of the provider

@@ -8,15 +8,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a provider declares of itself: the promises it keeps, those it withdrew and why, and the bounds that the kit tests.
+ * What a provider declares of itself: the promises it keeps, those it withdrew and why, and the bounds that the TCK
+ * tests.
  *
  * @param capabilities the promises kept by the live back end
  * @param withdrawn the promises that this provider could keep, but not on this back end, each with the reason
  * @param smallestTtl the shortest ttl accepted
  * @param largestTtl the longest ttl accepted
- * @param wakeUpBound the longest time from a release to the grant of a waiter while nothing fails (rule 9.1)
- * @param takeoverBound the longest time beyond the ttl until a waiter is granted after a holder's death (rules 5.4 and 9.2)
- * @param requestsPerTtlWaiting the most requests one waiter sends per ttl while nothing changes (rule 9.3)
+ * @param wakeUpBound the longest time from a release to the grant of a waiter while nothing fails
+ * @param takeoverBound the longest time beyond the ttl until a waiter is granted after a holder's death
+ * @param requestsPerTtlWaiting the most requests one waiter sends per ttl while nothing changes
  * @param pollInterval the shortest time between two requests of a waiter, while turns are short and the back end does not notify
  */
 public record ProviderTraits(
@@ -98,8 +99,8 @@ public record ProviderTraits(
     }
 
     /**
-     * How long a waiter may be kept waiting at most, while nothing fails. Where the back end notifies, it is a fixed time; where
-     * waiters have to look, they look less often the longer the ttl is, and the bound grows with it.
+     * How long a waiter may be kept waiting at most, while nothing fails. Where the back end notifies, it is a fixed
+     * time; where waiters have to poll, they poll less often the longer the ttl is, and the bound grows with it.
      *
      * @param fixed the part that does not depend on the ttl, not negative
      * @param shareOfTtl the part that does, as a share of the holder's ttl, from 0 to 1

@@ -1,8 +1,9 @@
 package io.leasehold;
 
 /**
- * A gate refused a write: it has seen a later grant of the key, or another grant of the same token, or it may have pruned one (rule 3.6).
- * <b>Decision:</b> stop; this process is not the writer any more. The write was not applied.
+ * A gate refused a write: it has seen a later grant of the key, or another grant of the same token, or it may have
+ * pruned one. The write was not applied. Do not retry it with the same lease, because this process is not the writer
+ * any more.
  */
 public final class StaleTokenException extends LeaseException {
 

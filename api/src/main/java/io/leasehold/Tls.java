@@ -72,9 +72,9 @@ public record Tls(SSLContext context, Optional<KeyManager> keyManager) {
 
     /** What is checked of a server. */
     public enum Verify {
-        /** A trusted authority signed its certificate, which names the host. */
+        /** A trusted CA signed its certificate, which names the host. */
         FULL,
-        /** A trusted authority signed its certificate. */
+        /** A trusted CA signed its certificate. */
         CA,
         /** Nothing: anybody between client and server can read and change everything. */
         NONE

@@ -1,8 +1,9 @@
 package io.leasehold;
 
 /**
- * The back end cannot keep a promise that was required of it: by its settings, its kind, or because it lost its memory
- * (rules 13.4, 14.2). <b>Decision:</b> change the back end's settings or the requirement; after a loss of memory, raise the term.
+ * The store cannot give a guarantee that Leasehold or the application requires: because of its kind or its settings, or
+ * because it has lost data. A retry does not help. Change the store's settings or the requirement; after a loss of
+ * data, raise the term.
  */
 public final class UnsafeBackendException extends LeaseException {
 

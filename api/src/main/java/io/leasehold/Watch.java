@@ -1,13 +1,13 @@
 package io.leasehold;
 
-/** A subscription to hints; ends when closed. */
+/** A subscription to notifications or events. Close it to end it. */
 @FunctionalInterface
 public interface Watch extends AutoCloseable {
 
     /** A watch that never fires. */
     Watch NONE = () -> {};
 
-    /** Ends the subscription; no hint starts after it returns. Repeatable, does not block. */
+    /** Ends the subscription; no notification starts after it returns. Repeatable, does not block. */
     @Override
     void close();
 }

@@ -1,12 +1,20 @@
 /**
- * The vocabulary of a lease, shared by applications, by providers and by the resources that check fencing tokens.
+ * Distributed locks that expire when their holder dies. Start with {@link io.leasehold.LeaseClient}.
  *
- * <p>A lease is a time-bounded exclusive right to write one key. What an application may rely
- * on, and what it may not, is stated as numbered rules in {@code docs/SPEC.md}; the ids in this documentation refer to it.
+ * <p>A lease is the exclusive right to work on one key for a limited time. An application opens one client, describes
+ * what it wants in a {@link io.leasehold.LeaseSpec}, and gets a {@link io.leasehold.Lease}. The client extends the
+ * lease with heartbeats until the application releases it. The state of each key is a record in a store (also called
+ * the back end), such as Redis or a SQL database.
  *
- * <p><b>Not guaranteed:</b> that a thread which was paused between asking {@code isHeld()} and writing still holds the
- * lease when it writes. Only a resource that checks the {@link FencingToken token} can refuse that write. The
- * one assumption about time is that clocks run at rates within the margin of each other; they are never compared.
+ * <p><b>A lease alone cannot stop a late write.</b> A thread can be paused after it has called {@code isHeld()}, and
+ * write when another process has the lease. Only a resource that checks the {@linkplain io.leasehold.FencingToken
+ * fencing token} can refuse that write; {@link io.leasehold.fencing} has gates that do so.
+ *
+ * <p>The clocks of the hosts may show different times. They only have to run at nearly the same speed, see
+ * {@link io.leasehold.LeaseSpec#margin(double)}.
+ *
+ * <p>Applications do not need {@code ProviderContext}, {@code Durations}, {@code Secrets}, {@code TextFile} and
+ * {@code Tls}. These types serve providers.
  */
 @NullMarked
 package io.leasehold;

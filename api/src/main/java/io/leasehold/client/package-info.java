@@ -1,8 +1,6 @@
 /**
- * What an application uses: a client that acquires leases and keeps them alive, over any provider.
- *
- * <p>Threads: every type here may be used from any thread. Listeners and completions run on the callback executor, never on a
- * thread that keeps leases alive.
+ * Internal: the implementation of {@link io.leasehold.LeaseClient}. Applications do not use this package, and the
+ * module does not export it. Its one public class is there for {@link java.util.ServiceLoader}.
  */
 @NullMarked
 package io.leasehold.client;

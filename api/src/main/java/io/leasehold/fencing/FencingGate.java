@@ -9,9 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stands before a resource and keeps the highest fence that it has seen of each key. A fence passes if its token is
- * above the highest, or equal to it with the same lease id. The gate refuses all others (rule 3.6). A fence that passes
- * becomes the highest <em>before</em> the write runs, as durably as the gate is. It stays the highest if the write
- * fails.
+ * above the highest, or equal to it with the same lease id. The gate refuses all others. A fence that passes becomes
+ * the highest <em>before</em> the write runs, as durably as the gate is. It stays the highest if the write fails.
  *
  * <p><b>A new holder enters before it reads.</b> Otherwise a late write of the old holder can come between the read and
  * the write that depends on it: the gate has no reason yet to refuse it. Hence {@link #enter} and {@link #read}.
@@ -25,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * the same gate gets an {@link IllegalStateException}. A write that waits for another thread which waits for the same
  * gate waits for ever.
  *
- * <p>Thread-safe unless an implementation says otherwise. To write one, implement {@link #write}, and test it with the
- * kit's {@code FencingGateTck}.
+ * <p>Thread-safe unless an implementation says otherwise. To write one, implement {@link #write}, and test it with
+ * {@code FencingGateTck} of the artifact {@code leasehold-tck}.
  */
 public interface FencingGate {
 
@@ -64,14 +63,16 @@ public interface FencingGate {
     }
 
     /**
-     * Removes the entries of keys that the lease store has forgotten, so that a gate with one key per order stays small. Call it regularly, outside any
-     * write. Blocks while it reads the store's records with the prefix and all entries of the gate. Writers and other callers may go on meanwhile.
+     * Removes the entries of keys whose records the lease store has deleted, so that a gate with one key per order
+     * stays small. Call it regularly, outside any write. Blocks while it reads the store's records with the prefix and
+     * all entries of the gate. Writers and other callers may go on meanwhile.
      *
-     * <p><b>It never lets a late writer in</b>, whatever the store answers. The gate keeps the highest removed token as the <em>floor</em> of the prefix.
-     * A key without an entry passes only above the floor.
+     * <p><b>It never lets a late writer in</b>, whatever the store answers. The gate keeps the highest removed token as
+     * the <em>floor</em> (the low-water mark) of the prefix. A key without an entry passes only above the floor.
      *
-     * <p><b>Rightful holders pass.</b> The store begins new and forgotten keys above the floor. Each key that it still has with a lower token keeps its
-     * entry, or gets one as if its last holder had entered. If the store never forgets keys, nothing is removed.
+     * <p><b>Rightful holders pass.</b> The store begins new and deleted keys above the floor. Each key that it still
+     * has with a lower token keeps its entry, or gets one as if its last holder had entered. If the store never deletes
+     * records, nothing is removed.
      *
      * <p>After an exception or a crash, the gate is safe and partly pruned: call it again.
      *
@@ -96,10 +97,10 @@ public interface FencingGate {
      * closing. The state is on disk before the write runs, so neither a crash nor a loss of power lowers it. Writes of
      * all keys of one file wait for one another.
      *
-     * <p>The gate locks {@code FILE.lock} beside the file while it writes. From 1,025 keys on, it spreads them over small files in the directory
-     * {@code FILE.keys}, and a write replaces one of those. No other program may open the lock file, and
-     * none of these files may ever be deleted or copied back. The file system must be a local one. Windows cannot force the
-     * name of a new file to the disk, so there a loss of power can take the gate back to an earlier state.
+     * <p>The gate locks {@code FILE.lock} beside the file while it writes. From 1,025 keys on, it spreads them over
+     * small files in the directory {@code FILE.keys}, and a write replaces one of those. No other program may open the
+     * lock file, and none of these files may ever be deleted or copied back. The file system must be a local one.
+     * Windows cannot fsync the name of a new file, so there a loss of power can take the gate back to an earlier state.
      *
      * <p>A process that dies frees the lock at once, even if a child process still does the write. Such a child must
      * die with it.

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Isolation.</b> Every pass, also one with the highest fence again, updates the key's row, so it holds the row's write lock
  * to the end of the transaction:
  * <ul>
- *   <li>READ COMMITTED: a concurrent pass waits at its update, which then judges the committed row anew. An older writer is
- *       refused, a newer one sees what the older one wrote.
+ *   <li>READ COMMITTED: a concurrent pass waits at its update, which then judges the committed row again. An older
+ *       writer is refused, a newer one sees what the older one wrote.
  *   <li>REPEATABLE READ, SNAPSHOT, SERIALIZABLE: if the row changed after the transaction's snapshot, the database fails the
  *       update (SQL state 40001 or its own); the exception is thrown as it is, and the caller rolls back and repeats.
  *   <li>SQLite: the update takes the one write lock; where the snapshot is older than that, SQLITE_BUSY is thrown.
@@ -52,9 +52,10 @@ import org.jspecify.annotations.Nullable;
  * commit an {@link #announce} before the first read under a lease, and call {@link #confirm} just before each commit. A commit of an older holder
  * then either precedes the announcement, so that the successor reads it, or is refused. Both ways can be mixed on one table.
  *
- * <p><b>Pruning.</b> {@link #enablePruning} prepares the table once, and {@link #prune} then deletes the rows of forgotten keys.
+ * <p><b>Pruning.</b> {@link #enablePruning} prepares the table once, and {@link #prune} then deletes the rows of keys
+ * that the lease store has deleted.
  *
- * <p>Not thread-safe, as connections are not: one gate per connection, made anew whenever convenient.
+ * <p>Not thread-safe, as connections are not: one gate per connection, which costs little to make.
  */
 public final class JdbcFencingGate implements FencingGate {
 

@@ -1,6 +1,8 @@
 /**
- * The resource side: gates that refuse every write of an older grant once they have seen a newer one (promise P1, rule 3.6).
- * Without a gate a lease excludes writers only as far as clocks and threads run as expected; with one, always.
+ * Gates that protect a resource from late writes. Start with {@link io.leasehold.fencing.FencingGate}.
+ *
+ * <p>A gate remembers the highest fencing token that it has seen for each key, and refuses each write with a lower one.
+ * Without a gate, a holder that was paused can still write after it has lost its lease.
  */
 @NullMarked
 package io.leasehold.fencing;

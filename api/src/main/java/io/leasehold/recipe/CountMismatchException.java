@@ -4,8 +4,8 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseRecord;
 
 /**
- * Two processes disagree about the number of permits or partitions. <b>Decision:</b> give all processes one number. To change it, stop those with the
- * former one first. Nothing was granted.
+ * Two processes disagree about the number of permits or partitions. Give all processes the same number. To change it,
+ * stop those with the former one first. Nothing was granted.
  */
 public final class CountMismatchException extends IllegalStateException {
 

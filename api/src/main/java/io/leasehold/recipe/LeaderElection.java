@@ -297,7 +297,7 @@ public final class LeaderElection implements AutoCloseable {
     /**
      * Whether this process leads now, by its own clock.
      *
-     * @return false from the end of the lease's window on
+     * @return false as soon as the lease is not valid any more
      */
     public boolean isLeader() {
         Leadership current = leadership;

@@ -80,8 +80,8 @@ public final class LeaseGroup {
     /**
      * Reads who is a member. Blocks for one read of each seat: four, or up to twice as many as the group has ever had members.
      *
-     * <p>A member that has died stays in the answer until its ttl has provably passed. Where the store tells no ages, that is one ttl after this client
-     * has first seen its last heartbeat.
+     * <p>A member that has died stays in the answer until its ttl has provably passed. If the store does not report how
+     * old a record is, that is one ttl after this client has first seen its last heartbeat.
      *
      * @return the record of each member's lease, with its holder and its attributes
      * @throws LeaseException if a request fails; there is no partial answer

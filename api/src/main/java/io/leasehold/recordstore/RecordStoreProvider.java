@@ -26,11 +26,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A complete provider over any {@link RecordStore}. A contender takes somebody else's lease only when it knows that the holder has sent
- * no heartbeat for the ttl, and then by compare-and-set on the version that it has seen. It knows this from its own monotonic clock,
- * and from how old the store says that the record is. So no clocks need to be synchronised (rules 5.4, 11.1, 11.4).
+ * A complete provider over any {@link RecordStore}. A contender takes somebody else's lease only when it knows that the
+ * holder has sent no heartbeat for the ttl, and then by compare-and-set on the version that it has seen. It knows this
+ * from its own monotonic clock, and from how old the store says that the record is. So no clocks need to be
+ * synchronised.
  *
- * <p>If the store does not know how old a record is, a new contender waits for one ttl after its first look.
+ * <p>If the store does not know how old a record is, a new contender waits for one ttl after its first read.
  * {@link AcquireResult.HeldByOther#retryAfter()} says how much of it is left.
  *
  * <p>Requests: a heartbeat or a release is one write. An acquire of a free key is one write if this provider has seen the key before,
@@ -83,7 +84,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         return traits.capabilities().contains(capability);
     }
 
-    /** The record states the ttl in whole milliseconds; a ttl is only ever rounded up, and the guard tells (rule 13.2). */
+    /** The record states the ttl in whole milliseconds; a ttl is only ever rounded up, and the guard tells. */
     private AcquireRequest wholeMillis(AcquireRequest request) {
         Duration ttl = request.ttl();
         if (ttl.compareTo(traits.smallestTtl()) < 0 || ttl.compareTo(traits.largestTtl()) > 0) {
@@ -121,8 +122,8 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     }
 
     /**
-     * Withdraws a promise that the live back end turned out not to keep, and reports it once (rule 14.2). The provider stops using it. The author of a store calls
-     * this on any thread, at the opening or later. Does not block.
+     * Withdraws a promise that the live back end turned out not to keep, and reports it once. The provider stops using
+     * it. The author of a store calls this on any thread, at the opening or later. Does not block.
      *
      * @param capability what is not kept
      * @param reason the setting or version that prevents it
@@ -138,8 +139,8 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     }
 
     /**
-     * Takes back a {@link #withdraw} whose reason has passed, and reports it once (rule 14.2). Changes nothing if the provider was built without the
-     * capability, nor for {@link Capability#INSTANT_TAKEOVER}, whose witness is gone. Does not block.
+     * Takes back a {@link #withdraw} whose reason has passed, and reports it once. Changes nothing if the provider was
+     * built without the capability, nor for {@link Capability#INSTANT_TAKEOVER}, whose witness is gone. Does not block.
      */
     public synchronized void restore(Capability capability) {
         if (declared.contains(capability) && capability != Capability.INSTANT_TAKEOVER && !keeps(capability)) {
@@ -309,9 +310,9 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         }
 
         /**
-         * Names the life of the back end, which its restore from a copy changes; by default it has only one. Grants carry the name
-         * in their record, and a key whose record carries another one is granted only to a higher term: its generations may have
-         * been given before (rule 3.4).
+         * Names the server epoch, which changes when the back end is restored from a copy; by default it has only one.
+         * Grants carry the name in their record, and a key whose record carries another one is granted only to a higher
+         * term: its generations may have been given before.
          *
          * @param incarnation an id; empty if it is not known
          */
@@ -393,8 +394,8 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     }
 
     /**
-     * Remembers since when a contender has seen somebody else's lease without a change. A takeover depends on nothing else
-     * (rule 5.4): a contender may take a key when it has shown the same mark for the ttl that its record states.
+     * Remembers since when a contender has seen somebody else's lease without a change. A takeover depends on nothing
+     * else: a contender may take a key when it has shown the same mark for the ttl that its record states.
      *
      * <p>The default keeps this in memory. A process that tries once and ends, such as a command that cron starts, would begin again each
      * time and never take over. It passes an implementation to {@link RecordStoreProvider.Builder#observations} that keeps key, mark and

@@ -90,11 +90,21 @@ public final class LeaseRules {
     }
 
     /**
-     * An attempt to acquire (rules 1.3, 2.1, 3.1 to 3.4, 4.1 to 4.3, 10.5, 10.6).
+     * Decides an attempt to acquire. The first of these cases applies:
+     *
+     * <ul>
+     *   <li>A term below the record's is fenced.
+     *   <li>A repetition of the attempt that holds the key gets the same token again.
+     *   <li>An attempt that was given up is spent, so that a delayed request cannot take the key.
+     *   <li>A live lease or a reservation of somebody else refuses the attempt, whatever the holder's name, unless the
+     *       request may reclaim it. A higher term is published nevertheless.
+     *   <li>An attempt that has seen another generation than the record's, and has no place in the queue, is spent.
+     *   <li>Any other attempt is granted, with a token above all earlier ones.
+     * </ul>
      *
      * @param record the stored record; generation 0 if there is none
      * @param moment for how long the record's grant still lasts
-     * @throws InvalidLeaseRecordException if the generation is at its maximum (rule 13.3)
+     * @throws InvalidLeaseRecordException if the generation is at its maximum
      */
     public static Transition<AcquireResult> acquire(LeaseRecord record, AcquireRequest request, Moment moment) {
         if (request.term() < record.term()) {
@@ -235,7 +245,8 @@ public final class LeaseRules {
     }
 
     /**
-     * A heartbeat (rules 4.4, 5.5, 6.1).
+     * Decides a heartbeat. It extends a live lease, and keeps its token, lease id and ttl. It is fenced if the term has
+     * grown since the grant. It never revives a lease that has expired or was taken away.
      *
      * @param beat the lease to extend
      * @param moment for how long the record's grant still lasts; zero if it has expired by the provider's own clock
@@ -281,9 +292,10 @@ public final class LeaseRules {
     }
 
     /**
-     * A release (rules 7.1, 7.2). If somebody waits in the queue, the same write grants the key to the first. A lease id that does not
-     * hold the key loses its place in the queue. It is remembered as given up, so that a delayed acquire with it is refused and the
-     * stored version changes.
+     * Decides a release. It frees the key only for the lease id that holds it, keeps term and generation, and may be
+     * repeated. If somebody waits in the queue, the same write grants the key to the first. A lease id that does not
+     * hold the key loses its place in the queue. It is remembered as given up, so that a delayed acquire with it is
+     * refused and the stored version changes.
      *
      * @param record the stored record; generation 0 if there is none
      * @param moment for the grant to the next waiter; its {@link Moment#remaining()} does not matter
@@ -398,7 +410,7 @@ public final class LeaseRules {
     }
 
     /**
-     * Raises the published term (rule 4.3).
+     * Raises the published term, which never goes down. A holder with a lower term is fenced at its next heartbeat.
      *
      * @param record the stored record; generation 0 if there is none
      * @param term at least 1; at or below the record's it changes nothing

@@ -24,24 +24,29 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A back end that can grant, extend and end leases. {@link LeaseRules} says what each verb does to a record; {@code docs/SPEC.md}
- * is the contract, and the kit proves it.
+ * A back end that can grant, extend and end leases. {@link LeaseRules} says what each verb does to a record. The TCK
+ * (the artifact {@code leasehold-tck}) tests an implementation against the contract.
  *
- * <p><b>An answer of the back end is a result; the lack of an answer is an exception.</b> Every call ends within its timeout,
- * in a result, in {@link LeaseUnavailableException} (surely nothing changed) or in {@link LeaseOutcomeUnknownException} (it may
- * have happened); anything not recognised is the latter (rule 1.2). The driver's own retries are off for writes.
+ * <p><b>An answer of the back end is a result; the lack of an answer is an exception.</b> Every call ends within its
+ * timeout, in a result, in {@link LeaseUnavailableException} (surely nothing changed) or in
+ * {@link LeaseOutcomeUnknownException} (it may have happened); anything not recognised is the latter. The driver's own
+ * retries are off for writes.
  *
- * <p>A provider promises that nobody else is granted a key before the granted ttl has passed since it applied the last beat,
- * and that no token is given twice. How long the holder may believe that it holds is computed by the engine.
+ * <p>A provider promises that nobody else is granted a key before the granted ttl has passed since it applied the last
+ * heartbeat, and that no token is given twice. The client computes how long the holder may consider its lease valid.
  *
  * <p>Thread-safe. Calls may run at the same time, also for one key.
  */
 public interface WriteLeaseProvider extends LeaseProvider {
 
     /**
-     * Tries once to take the key for a new lease id (rules 2.1, 2.3, 3.1 to 3.5, 4.1 to 4.3). Repeating the same request gives
-     * the same token and counts one generation (rule 10.5); a request whose seen generation has moved on changes nothing
-     * (rule 10.6).
+     * Tries once to take the key for a new lease id. While a lease is valid, every other attempt is refused. Of several
+     * attempts for a free key, exactly one is granted. Its token is greater than that of every earlier grant, also
+     * after a release or an expiry. A request with a lower term than the published one is fenced, and a higher term is
+     * published even if the key is held.
+     *
+     * <p>Repeating the same request gives the same token and counts one generation. A request whose seen generation has
+     * moved on changes nothing.
      *
      * @param request what is asked for; validated before any traffic
      * @throws InterruptedException if the thread is interrupted; the outcome is then unknown
@@ -51,8 +56,8 @@ public interface WriteLeaseProvider extends LeaseProvider {
     AcquireResult acquire(AcquireRequest request, Duration timeout) throws InterruptedException;
 
     /**
-     * Extends a lease by its ttl, counted from when the back end applies it. Token and lease id stay (rule 6.1); a lease that
-     * expired or was taken is never revived (rule 5.5).
+     * Extends a lease by its ttl, counted from when the back end applies it. Token and lease id stay; a lease that
+     * expired or was taken is never revived.
      *
      * @param beat the grant, and the caller's current term
      * @throws InterruptedException if the thread is interrupted; the outcome is then unknown
@@ -62,8 +67,9 @@ public interface WriteLeaseProvider extends LeaseProvider {
     HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException;
 
     /**
-     * Frees the key if the lease id holds it. Term and generation stay (rule 7.1). Repeatable (rule 7.2). Of a lease id that the
-     * record does not name it makes sure that a delayed acquire with that id cannot be granted any more.
+     * Frees the key if the lease id holds it. Term and generation stay. A repetition is harmless, and never frees the
+     * next holder's key. Of a lease id that the record does not name it makes sure that a delayed acquire with that id
+     * cannot be granted any more.
      *
      * @throws InterruptedException if the thread is interrupted; the outcome is then unknown
      * @throws LeaseUnavailableException if surely nothing changed
@@ -72,7 +78,8 @@ public interface WriteLeaseProvider extends LeaseProvider {
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException;
 
     /**
-     * Reads the record and changes nothing (rule 1.4). The answer shows everything that was answered to any client before the call (rule 16.1).
+     * Reads the record and changes nothing. The answer shows everything that was answered to any client before the
+     * call, so it may come neither from a cache nor from a replica that lags.
      *
      * @return empty if the key was never used
      * @throws LeaseUnavailableException if no answer came
@@ -80,8 +87,8 @@ public interface WriteLeaseProvider extends LeaseProvider {
     Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException;
 
     /**
-     * Asks to be told that the record of a key may have changed. A hint, never a grant: it fires once when live and after every
-     * reconnect, may fire for nothing and may miss (rule 9.4). Returns at once; the default never fires.
+     * Asks to be notified that the record of a key may have changed. A hint, never a grant: it fires once when live and
+     * after every reconnect, may fire for nothing and may miss. Returns at once; the default never fires.
      *
      * @param mayHaveChanged called on any thread; short and does not block
      */
@@ -90,9 +97,9 @@ public interface WriteLeaseProvider extends LeaseProvider {
     }
 
     /**
-     * Asks to be told that a key may have become free, for whoever waits for it. As {@link #watch}, but a back end that can tell
-     * may leave out what cannot have freed the key and raised no term: a grant, a beat. Among many waiters a grant would otherwise
-     * make each of them ask once more in vain. The default leaves nothing out.
+     * Asks to be notified that a key may have become free, for whoever waits for it. As {@link #watch}, but a back end
+     * that can tell may leave out what cannot have freed the key and raised no term: a grant, a heartbeat. Among many
+     * waiters a grant would otherwise make each of them ask once more in vain. The default leaves nothing out.
      *
      * @param mayBeFree called on any thread; short and does not block
      */
@@ -101,8 +108,9 @@ public interface WriteLeaseProvider extends LeaseProvider {
     }
 
     /**
-     * Asks to be told when the turn of an attempt has come that this provider has put into the queue of a key. As {@link #watch}, but a
-     * back end that can tell a single waiter leaves out everything else. The default is {@link #watchFree}.
+     * Asks to be notified when the turn of an attempt has come that this provider has put into the queue of a key. As
+     * {@link #watch}, but a back end that can notify a single waiter leaves out everything else. The default is
+     * {@link #watchFree}.
      *
      * @param mayBeMyTurn called on any thread; short and does not block
      */
@@ -134,7 +142,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
      * @param key what to lease
      * @param leaseId new for every attempt
      * @param seenGeneration the generation the caller last saw for the key, 0 for never used: if it has moved on, nothing changes
-     * @param ttl how long the lease lasts without a beat, at most {@link ProviderTraits#LARGEST_TTL}
+     * @param ttl how long the lease lasts without a heartbeat, at most {@link ProviderTraits#LARGEST_TTL}
      * @param term the caller's current term, at least 1
      * @param reclaim whether the same holder may take its own live lease
      * @param attributes small texts to publish with the lease, at most {@value #MAX_ATTRIBUTE_BYTES} UTF-8 bytes in all
@@ -196,8 +204,9 @@ public interface WriteLeaseProvider extends LeaseProvider {
             /** A live lease is refused to everybody, also to a holder of the same name. */
             NEVER,
             /**
-             * A restarted process with a stable, configured holder id takes its own live lease at once, with a new generation that
-             * fences the old one. Waives promise P3 between processes of that holder id; P1 and P2 stay.
+             * A restarted process with a stable, configured holder id takes its own live lease at once, with a new
+             * generation that fences the old one. Two processes with that holder id can then hold the key at the same
+             * time. Tokens still grow, so a gate still refuses the older one.
              */
             OWN_HOLDER
         }
@@ -290,7 +299,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
     sealed interface AcquireResult {
 
         /**
-         * The key was granted at some instant during the call (rule 1.1).
+         * The key was granted at some instant during the call.
          *
          * @param lasts how long nobody else is granted the key unless a heartbeat follows: the ttl, or less if a release made the grant
          */
@@ -302,15 +311,15 @@ public interface WriteLeaseProvider extends LeaseProvider {
         }
 
         /**
-         * Somebody else holds the key, or it is reserved for somebody else (rule 2.1).
+         * Somebody else holds the key, or it is reserved for somebody else.
          *
          * @param record who
-         * @param retryAfter how long that lasts at least if no further beat comes; above zero
+         * @param retryAfter how long that lasts at least if no further heartbeat comes; above zero
          */
         record HeldByOther(LeaseRecord record, Duration retryAfter) implements AcquireResult {}
 
         /**
-         * The request's term is behind the published one; nothing changed (rules 4.1, 4.2).
+         * The request's term is behind the published one; nothing changed.
          *
          * @param attempted the request's term
          * @param current the published term
@@ -332,7 +341,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
      * @param key what is leased
      * @param leaseId the proof of ownership
      * @param token the grant's place in the order of grants; the same for the life of the lease
-     * @param ttl how long nobody else is granted after each beat; the back end may have rounded it up, never down (rule 13.2)
+     * @param ttl how long nobody else is granted after each heartbeat; the back end may have rounded it up, never down
      * @param expiresAt by a wall clock, for people
      */
     record LeaseGuard(
@@ -348,7 +357,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
      * A request to extend one lease. It carries no ttl: a grant's ttl never changes.
      *
      * @param guard the grant to extend
-     * @param currentTerm the term of the caller's database now, at least 1; above the grant's, the lease is fenced (rule 4.4)
+     * @param currentTerm the term of the caller's database now, at least 1; above the grant's, the lease is fenced
      * @param mayBeShared whether the client holds so many leases that it would rather extend them with a {@link SharedHeartbeat}
      */
     record Heartbeat(LeaseGuard guard, long currentTerm, boolean mayBeShared) {
@@ -395,7 +404,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
         record Lost(LossReason reason, Optional<LeaseRecord> observed) implements HeartbeatResult {}
 
         /**
-         * The term moved on from the lease's; nothing changed (rule 4.4).
+         * The term moved on from the lease's; nothing changed.
          *
          * @param attempted the term of the lease
          * @param current the higher of the published and the caller's term
@@ -476,7 +485,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
         }
 
         /**
-         * The lease id did not hold the key; nobody was freed (rule 7.2).
+         * The lease id did not hold the key; nobody was freed.
          *
          * @param observed the record found; empty if there was none
          */

@@ -1,11 +1,21 @@
 /**
- * What the author of a provider implements, and nothing else: three verbs and a read.
+ * The interface between the client and a provider, and helpers that providers and integrations share. Applications do
+ * not use this package.
  *
- * <p>Who calls: only the client engine. On which thread: any, several at once, also for one key. May it block: yes, until the
- * timeout given, and it must end when interrupted. May it throw: {@link io.leasehold.LeaseUnavailableException} when surely
- * nothing changed, {@link io.leasehold.LeaseOutcomeUnknownException} when it may have,
- * {@link io.leasehold.InvalidLeaseRecordException} for a record it cannot read. If the answer is lost: the engine repeats the
- * very same request, and the repetition must be harmless. Waiting, retrying, validity and threads are the engine's.
+ * <p><b>To add a store, implement {@link io.leasehold.recordstore.RecordStore}.</b> It only has to read a record and to
+ * compare and set it. Implement {@link io.leasehold.spi.WriteLeaseProvider} yourself only if the server decides who is
+ * granted a key. In both cases, the client finds the provider through a
+ * {@link io.leasehold.spi.WriteLeaseProviderFactory}.
+ *
+ * <p>The client calls a provider from several threads at once, also for one key. A call may block until its timeout,
+ * and must end when its thread is interrupted. It throws {@link io.leasehold.LeaseUnavailableException} if surely
+ * nothing changed, {@link io.leasehold.LeaseOutcomeUnknownException} if something may have changed, and
+ * {@link io.leasehold.InvalidLeaseRecordException} for a record that it cannot read. If an answer is lost, the client
+ * sends the same request again, so a repetition must be harmless. The client does the waiting and the retries, and
+ * computes how long a lease is valid.
+ *
+ * <p>{@link io.leasehold.spi.ThreadLeases} is not for providers. It lets the integrations of two frameworks share the
+ * leases of a thread.
  */
 @NullMarked
 package io.leasehold.spi;

@@ -6,9 +6,10 @@ import io.leasehold.LossReason;
 import java.util.List;
 
 /**
- * What happened. docs/history-format.md says what each field means. {@code at}, {@code called} and {@code validUntil} are readings of the
- * source's monotonic clock, in nanoseconds. An entry with {@code called} is written when the answer comes. It also says when the call
- * was made, so one line is enough where a missing answer proves nothing.
+ * One line of a history. The manual's page on the history format says what each field means. {@code at}, {@code called}
+ * and {@code validUntil} are readings of the source's monotonic clock, in nanoseconds. An entry with {@code called} is
+ * written when the answer comes. It also says when the call was made, so one line is enough where a missing answer
+ * proves nothing.
  */
 public sealed interface Entry {
 

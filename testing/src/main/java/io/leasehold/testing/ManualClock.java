@@ -27,7 +27,7 @@ public final class ManualClock implements LeaseClock {
     private long wallOffset;
     private long taskCount;
 
-    /** A clock that stands still. */
+    /** Makes a clock that does not advance by itself. */
     public ManualClock() {}
 
     private record Task(long due, long number, Runnable action, ManualScheduler owner) {}
@@ -102,7 +102,7 @@ public final class ManualClock implements LeaseClock {
         wallOffset += step.toNanos();
     }
 
-    /** Suspends the machine for a while: boot time and wall clock go on, monotonic time stands still, no task runs. */
+    /** Suspends the machine for a while: boot time and wall clock go on, monotonic time stops, no task runs. */
     public synchronized void suspend(Duration duration) {
         suspended = addTo(suspended, duration);
     }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Leases for an application's own tests: a client on a clock that stands still, over a back end in memory, and the ways to lose a
+ * Leases for an application's own tests: a client on a manual clock, over a back end in memory, and the ways to lose a
  * lease at exactly the wrong moment. "The lease dies between these two lines" is
  *
  * <pre>{@code
@@ -26,7 +26,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * }
  * }</pre>
  *
- * <p>To try every place of a longer piece of code, repeat it with 1, 2, 3 ... until {@link #looks()} stays below.
+ * <p>A <em>look</em> is a call with which the application reads the state of a lease, such as {@code isHeld()}. To try
+ * every place of a longer piece of code, repeat it with 1, 2, 3 ... until {@link #looks()} stays below.
  *
  * <p>No time passes but by {@link #advance}, {@link #pause} and what builds on them, and nothing sleeps: requests and callbacks run
  * on the thread that causes them. A call that waits, such as {@link LeaseClient#acquire}, therefore returns only if the key is free
@@ -93,21 +94,24 @@ public final class TestLeases implements AutoCloseable {
     }
 
     /**
-     * Lets time pass while the process stands still, as in a long collection of garbage or under SIGSTOP: no heartbeat is sent.
-     * Nobody has told the application when it goes on; its timers run at the next {@link #advance}.
+     * Lets time pass while the process is paused, as in a long garbage collection or under SIGSTOP: no heartbeat is
+     * sent. The application has not been notified when it goes on; its timers run at the next {@link #advance}.
      */
     public void pause(Duration duration) {
         clock.freeze(duration);
     }
 
-    /** Ends a lease by time: the process stands still until the ttl has passed, goes on, and notices. Nobody else has the key. */
+    /**
+     * Ends a lease by time: the process is paused until the ttl has passed, goes on, and notices. Nobody else has the
+     * key.
+     */
     public void expire(Lease lease) {
         standStillUntilFree(lease.key());
         advance(Duration.ZERO);
     }
 
     /**
-     * Gives the key to somebody else for an hour, or until the returned lease is closed: the process stands still until
+     * Gives the key to somebody else for an hour, or until the returned lease is closed: the process is paused until
      * the ttl has passed, a rival is granted, and the process goes on without having noticed. Only the clock, which
      * {@link Lease#isHeld} reads, and the gate that the rival has entered know.
      */

@@ -1,6 +1,6 @@
 /**
- * For the tests of applications, of providers and our own: time that passes only when told to, and a provider that answers
- * from a script.
+ * Test doubles for code that uses leases. Start with {@link io.leasehold.testing.TestLeases}: it needs no server, time
+ * passes only when the test advances it, and a lease ends where the test says so.
  */
 @NullMarked
 package io.leasehold.testing;

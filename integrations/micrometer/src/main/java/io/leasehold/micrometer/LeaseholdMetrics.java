@@ -40,8 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@code leasehold.lease.active}: leases held now, and for how long</td><td>long task timer</td><td>{@code lease.key}</td></tr>
  * <tr><td>{@code leasehold.lease.duration}: how long leases lasted. The end {@code too_long} means {@code atMostFor}</td><td>timer</td><td>{@code lease.key}, {@code end}</td></tr>
  * <tr><td>{@code leasehold.heartbeat}</td><td>timer</td><td>{@code outcome}: confirmed, missed</td></tr>
- * <tr><td>{@code leasehold.lease.headroom}: how many seconds of the lease were left when a heartbeat was confirmed. It falls before a
- *     lease is lost. Percentile 0 is the least of the last minutes</td><td>summary</td><td>{@code lease.key}</td></tr>
+ * <tr><td>{@code leasehold.lease.headroom}: how many seconds of the lease were left when a heartbeat was confirmed. It
+ * falls before a lease is lost. Percentile 0 is the minimum of the last
+ * minutes</td><td>summary</td><td>{@code lease.key}</td></tr>
  * <tr><td>{@code leasehold.leader}: 1 if this process leads, for each election that was {@linkplain #add added}</td><td>gauge</td>
  *     <td>{@code lease.key}</td></tr>
  * <tr><td>{@code leasehold.gate.refused}: writes that would have done damage, for each {@linkplain #count gate}</td><td>counter</td>

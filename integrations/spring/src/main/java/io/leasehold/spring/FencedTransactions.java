@@ -61,7 +61,7 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
     /**
      * Checks no transaction until Spring has made a transaction manager.
      *
-     * @param onRefusal is told the key of each transaction that came too late, on the thread that runs it
+     * @param onRefusal gets the key of each transaction that came too late, on the thread that runs it
      */
     public FencedTransactions(Consumer<String> onRefusal) {
         this.onRefusal = onRefusal;

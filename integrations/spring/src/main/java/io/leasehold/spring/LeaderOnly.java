@@ -13,7 +13,7 @@ import java.lang.annotation.Target;
  * <p>A bean that Spring would start by itself must say that it does not want that ({@code autoStartup = false}). Otherwise the application does
  * not start. Nor does it if this is on a method other than a {@code @Bean} method; a scheduled method needs {@link Leased}.
  *
- * <p>{@link LeadershipEvent} tells all other beans.
+ * <p>A {@link LeadershipEvent} notifies the other beans of each change.
  */
 @Documented
 @Target({ElementType.TYPE, ElementType.METHOD})

@@ -15,9 +15,9 @@ public record LeaseSkippedEvent(String key, Method method, Reason reason) {
     public enum Reason {
         /** Somebody else had the key, also after any wait. */
         KEY_TAKEN,
-        /** Another instance runs this firing, or has run it. */
+        /** Another instance runs the job for this scheduled time, or has run it. */
         RUN_ELSEWHERE,
-        /** The application stops, and leaves this firing to other instances. */
+        /** The application stops, and leaves this scheduled run to other instances. */
         STOPPING
     }
 }

@@ -38,8 +38,9 @@ import org.springframework.scheduling.TaskScheduler;
  * }
  * }</pre>
  *
- * <p>The lease is acquired before the method's transaction begins, and released after that and the caller's have ended. For that, for the firings of cron
- * jobs and for work on other threads, this also adds itself to transaction managers, schedulers and executors.
+ * <p>The lease is acquired before the method's transaction begins, and released after that and the caller's have ended.
+ * For that, for the scheduled runs of cron jobs and for work on other threads, this also adds itself to transaction
+ * managers, schedulers and executors.
  *
  * <p>When the application stops, it first waits for the methods that run under a lease, for as long as Spring lets each phase of the shutdown take.
  */
@@ -74,7 +75,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     }
 
     /**
-     * Sets the clock that tells how late the run of a firing is.
+     * Sets the clock that tells how late a scheduled run begins.
      *
      * @param clock that of the scheduler, if it has another one than the system's
      */

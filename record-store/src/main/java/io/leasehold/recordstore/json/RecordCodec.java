@@ -31,8 +31,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Writes and reads records as JSON, for stores that keep bytes. {@code docs/RECORD.md} defines the form. What cannot be understood is
- * refused, and the error names the field (rule 13.4).
+ * Writes and reads records as JSON, for stores that keep bytes. The manual's page on the record format defines the
+ * form. What cannot be understood is refused, and the error names the field.
  */
 public final class RecordCodec {
 

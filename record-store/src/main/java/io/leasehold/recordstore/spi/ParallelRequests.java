@@ -11,8 +11,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Asks for many records at the same time, for servers that take one record in a request. Only so many requests are under way at a time. Each
- * answer makes room for the next one, so a slow answer delays nobody while there are other threads (rule 6.4). Thread-safe.
+ * Asks for many records at the same time, for servers that take one record in a request. Only so many requests are
+ * under way at a time. Each answer makes room for the next one, so a slow answer delays nobody while there are other
+ * threads. Thread-safe.
  */
 public final class ParallelRequests implements AutoCloseable {
 
