@@ -73,9 +73,14 @@ class ReferenceTest {
         Map<String, String> defaults = ManualTable.first(CLIENT, "option").column("default");
         assertThat(Durations.parse(defaults.get("retention").replace(" ", ""))).isEqualTo(retention);
         assertThat(defaults)
-                .containsEntry("shareHeartbeatsFrom", field(builder, "shareFrom").toString())
-                .containsEntry("connectInBackground", onOrOff(field(builder, "connectsInBackground").equals(true)))
-                .containsEntry("keepLeasesAtShutdown", onOrOff(field(builder, "stopsWaitingAtShutdown").equals(false)));
+                .containsEntry(
+                        "shareHeartbeatsFrom", field(builder, "shareFrom").toString())
+                .containsEntry(
+                        "connectInBackground",
+                        onOrOff(field(builder, "connectsInBackground").equals(true)))
+                .containsEntry(
+                        "keepLeasesAtShutdown",
+                        onOrOff(field(builder, "stopsWaitingAtShutdown").equals(false)));
     }
 
     @Test
@@ -131,11 +136,12 @@ class ReferenceTest {
         Class<?>[] events = LeaseEvent.class.getPermittedSubclasses();
         assertThat(fields.keySet())
                 .hasSameElementsAs(Stream.of(events).map(Class::getSimpleName).toList());
-        assertThat(events).allSatisfy(event -> assertThat(ManualTable.codeIn(fields.get(event.getSimpleName())))
-                .hasSameElementsAs(Stream.of(event.getRecordComponents())
-                        .map(RecordComponent::getName)
-                        .filter(name -> !name.equals("nanoTime"))
-                        .toList()));
+        assertThat(events)
+                .allSatisfy(event -> assertThat(ManualTable.codeIn(fields.get(event.getSimpleName())))
+                        .hasSameElementsAs(Stream.of(event.getRecordComponents())
+                                .map(RecordComponent::getName)
+                                .filter(name -> !name.equals("nanoTime"))
+                                .toList()));
     }
 
     @Test

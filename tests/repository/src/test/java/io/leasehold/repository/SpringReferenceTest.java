@@ -35,7 +35,9 @@ class SpringReferenceTest {
         List<ManualTable> tables = ManualTable.all(PAGE, "attribute");
         statesDefaults(tables.get(0), attributesOf("Leased"));
         statesDefaults(tables.get(1), attributesOf("LeaderOnly"));
-        assertThat(attributesOf("Unfenced")).as("the page says that it has none").isEmpty();
+        assertThat(attributesOf("Unfenced"))
+                .as("the page says that it has none")
+                .isEmpty();
         assertThat(ManualTable.first(PAGE, "value").names()).hasSameElementsAs(constantsOf("Leased"));
     }
 
@@ -54,10 +56,11 @@ class SpringReferenceTest {
     void eachEventIsListedWithItsFields() {
         Map<String, String> fields = ManualTable.all(EVENTS, "event").get(1).column("fields");
         assertThat(fields.keySet()).hasSameElementsAs(inAllOf(SPRING, "public record (\\w+Event)\\("));
-        assertThat(fields).allSatisfy((event, cell) -> assertThat(ManualTable.codeIn(cell))
-                .hasSameElementsAs(componentsOf(event, MainSources.code(SPRING, event))
-                        .map(component -> component.group(4))
-                        .toList()));
+        assertThat(fields)
+                .allSatisfy((event, cell) -> assertThat(ManualTable.codeIn(cell))
+                        .hasSameElementsAs(componentsOf(event, MainSources.code(SPRING, event))
+                                .map(component -> component.group(4))
+                                .toList()));
         assertThat(ManualTable.first(EVENTS, "reason for a skip").names())
                 .hasSameElementsAs(constantsOf("LeaseSkippedEvent"));
     }
@@ -85,7 +88,8 @@ class SpringReferenceTest {
     /** Follows nested records and maps, as Spring's binder does. */
     private static void addProperties(String prefix, String type, String source, Map<String, String> properties) {
         componentsOf(type, source).forEach(component -> {
-            String name = prefix + component.group(4).replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+            String name =
+                    prefix + component.group(4).replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
             boolean isMap = component.group(2).equals("Map");
             String valueType = isMap ? component.group(3) : component.group(2);
             if (source.contains("record " + valueType + "(")) {

@@ -50,7 +50,9 @@ class SurvivedOutageTest {
     }
 
     private static List<String> rowOf(Outage outage) {
-        return ManualTable.first("reference/lease-spec.md", "what happens").rows().get(outage.ordinal());
+        return ManualTable.first("reference/lease-spec.md", "what happens")
+                .rows()
+                .get(outage.ordinal());
     }
 
     private static int survivors(Outage outage, Duration ttl, Duration length) throws InterruptedException {
@@ -95,8 +97,8 @@ class SurvivedOutageTest {
         /** A proxy, because a script does not see the timeout that an unanswered request uses up. */
         WriteLeaseProvider provider() {
             Class<?>[] types = {WriteLeaseProvider.class};
-            return (WriteLeaseProvider)
-                    Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
+            return (WriteLeaseProvider) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), types, (proxy, method, arguments) -> {
                         if (method.getName().equals("heartbeat")) {
                             disturb((Duration) arguments[1]);
                         }

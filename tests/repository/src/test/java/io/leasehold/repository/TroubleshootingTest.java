@@ -13,15 +13,16 @@ class TroubleshootingTest {
     private static final String PAGE = "operate/troubleshooting.md";
 
     /** A placeholder, or a joint at which one class adds its words to those of another. */
-    private static final String JOINT = "<[^>]+>|: found |; required |(?<= and )(?=is given up)|(?=; if it was granted)";
+    private static final String JOINT =
+            "<[^>]+>|: found |; required |(?<= and )(?=is given up)|(?=; if it was granted)";
 
     /** All string literals. Those that a {@code +} joins directly count as one. */
-    private static final String LITERALS = MainSources.files("api", "record-store", "provider-*", "integrations/*")
-            .stream()
-            .map(file -> MainSources.code(file).replaceAll("\"\\s*\\+\\s*\"", ""))
-            .flatMap(code -> MainSources.find("\"(?:[^\"\\\\\n]++|\\\\.)*+\"", code))
-            .map(literal -> literal.group())
-            .collect(joining("\n"));
+    private static final String LITERALS =
+            MainSources.files("api", "record-store", "provider-*", "integrations/*").stream()
+                    .map(file -> MainSources.code(file).replaceAll("\"\\s*\\+\\s*\"", ""))
+                    .flatMap(code -> MainSources.find("\"(?:[^\"\\\\\n]++|\\\\.)*+\"", code))
+                    .map(literal -> literal.group())
+                    .collect(joining("\n"));
 
     @Test
     void eachQuotedMessageIsInTheSources() {
