@@ -44,4 +44,28 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <configuration>
+            <!-- Without the internal packages, the alphabet puts those for applications first. -->
+            <excludePackageNames>io.leasehold.client:io.leasehold.internal</excludePackageNames>
+            <groups>
+              <group>
+                <title>For applications</title>
+                <packages>io.leasehold:io.leasehold.fencing:io.leasehold.recipe</packages>
+              </group>
+              <group>
+                <title>For the authors of providers</title>
+                <packages>io.leasehold.recordstore:io.leasehold.spi</packages>
+              </group>
+            </groups>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
+  </build>
 </project>
