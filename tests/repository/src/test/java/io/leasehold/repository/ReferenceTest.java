@@ -49,7 +49,7 @@ class ReferenceTest {
                 .containsEntry("minimumHold", spec.minimumHold().toSeconds() + " s")
                 .containsEntry("lockDelay", spec.lockDelay().toSeconds() + " s")
                 .containsEntry("margin", Double.toString(spec.margin()))
-                .containsEntry("term", Long.toString(spec.term().getAsLong()))
+                .containsEntry("term", spec.followsLowestTerm() ? "the store's lowest term" : "a number")
                 .containsEntry("latestTerm", onOrOff(spec.accepts(2)))
                 .containsEntry("atMostFor", textOr("no limit", spec.atMostFor()))
                 .containsEntry("holder", textOr("the client's name", spec.holder()))
