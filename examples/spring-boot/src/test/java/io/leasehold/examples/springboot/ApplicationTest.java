@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("servers")
 class ApplicationTest {
 
-    private static final Path GUIDE = Path.of("../../docs/guide/9-spring-boot.md");
+    private static final Path PAGE = Path.of("../../docs/operate/inspect-and-revoke.md");
 
     private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+)");
 
@@ -44,14 +44,14 @@ class ApplicationTest {
             one.awaitText("Started Application");
             two.awaitText("Started Application");
             await().atMost(Duration.ofMinutes(2))
-                    .untilAsserted(() -> assertThat(leases(one)).isEqualTo(withoutNumbers(shownInTheGuide())));
+                    .untilAsserted(() -> assertThat(leases(one)).isEqualTo(withoutNumbers(shownInTheManual())));
             long before = one.count("the report is done");
             two.signal("KILL");
             await().atMost(Duration.ofMinutes(2)).until(() -> one.count("the report is done") >= before + 2);
         }
     }
 
-    /** What the endpoint of this instance answers. In the guide, instance two works. */
+    /** What the endpoint of this instance answers. In the manual, instance two works. */
     private static String leases(Instance instance) throws Exception {
         String port = instance.lines().stream()
                 .flatMap(line -> PORT.matcher(line).results())
@@ -65,8 +65,8 @@ class ApplicationTest {
                 .body());
     }
 
-    private static String shownInTheGuide() throws IOException {
-        Matcher json = Pattern.compile("```json\n(.*?)```", Pattern.DOTALL).matcher(Files.readString(GUIDE));
+    private static String shownInTheManual() throws IOException {
+        Matcher json = Pattern.compile("```json\n(.*?)```", Pattern.DOTALL).matcher(Files.readString(PAGE));
         assertThat(json.find()).isTrue();
         return json.group(1);
     }
