@@ -84,6 +84,9 @@ class ArchitectureTest {
     private static final JavaClasses OURS = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .withImportOption(location -> !location.contains("/io/leasehold/servers/")) // only tests use it
+            // the integrations are here only for the examples of the manual
+            .withImportOption(location -> Stream.of("spring", "micrometer", "shedlock")
+                    .noneMatch(name -> location.contains("/io/leasehold/" + name + "/")))
             .importPackages(ROOT);
 
     @TestFactory

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What all documents show: code compiles, named commands exist, and no command hides from {@code build/shown}, which runs them. */
+/** What all documents show: code compiles with the dependencies that they name, links lead somewhere, named commands exist, and no command hides from {@code build/shown}, which runs them. */
 class DocumentedCodeTest {
 
     private static final Pattern COMMAND = Pattern.compile("\\./leasehold ([a-z][a-z-]*)");
@@ -27,7 +29,8 @@ class DocumentedCodeTest {
     private static final Pattern LOOKS_LIKE_A_COMMAND =
             Pattern.compile("^ *(\\$ |\\./|(mvn|java|docker|leasehold) )", Pattern.MULTILINE);
     private static final Pattern EXCERPT = Pattern.compile("<!-- (\\S+) -->\n```java\n(.*?)```", Pattern.DOTALL);
-    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]+)(#[^)]*)?\\)");
+    private static final Pattern LINK = Pattern.compile("\\]\\((?!http)([^)#]*)(?:#([^)]*))?\\)");
+    private static final Pattern HEADING = Pattern.compile("^#+ (.*)$", Pattern.MULTILINE);
     private static final Path ROOT = Path.of("../..");
 
     @TempDir
@@ -58,7 +61,9 @@ class DocumentedCodeTest {
     @MethodSource("documents")
     void codeThatStandsForItselfCompiles(Path document) throws IOException {
         for (ShownCode code : ShownCode.in(document)) {
-            assertThat(code.errors(classes)).as(code.body()).isEmpty();
+            assertThat(code.errors(classes))
+                    .as("%s: %s", document, code.source())
+                    .isEmpty();
         }
     }
 
@@ -71,8 +76,7 @@ class DocumentedCodeTest {
             assertThat(Files.readString(ROOT.resolve(excerpt.group(1)))).contains(excerpt.group(2));
         }
         assertThat(BLOCK.matcher(text).results().filter(block -> block.group(1).equals("java")))
-                .as(
-                        "blocks of code; each needs a comment that names the file it is from, or that it is a method's body")
+                .as("blocks of code; each needs a comment that names the file it is from, or a form of ShownCode")
                 .hasSize(excerpts.size() + ShownCode.in(document).size());
     }
 
@@ -87,24 +91,41 @@ class DocumentedCodeTest {
     @ParameterizedTest
     @MethodSource("documents")
     void itsLinksLeadSomewhere(Path document) throws IOException {
-        assertThat(LINK.matcher(Files.readString(document)).results().map(link -> link.group(1)))
-                .filteredOn(target -> !target.startsWith("http"))
-                .allSatisfy(
-                        target -> assertThat(document.resolveSibling(target)).exists());
+        List<String> broken = new ArrayList<>();
+        for (MatchResult link : LINK.matcher(Files.readString(document)).results().toList()) {
+            Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
+            if (!Files.exists(target) || (link.group(2) != null && !anchorsOf(target).contains(link.group(2)))) {
+                broken.add(link.group());
+            }
+        }
+        assertThat(broken).as("links of %s to a missing file or heading", document).isEmpty();
+    }
+
+    /** The anchors that GitHub makes of the headings. */
+    static List<String> anchorsOf(Path document) throws IOException {
+        String withoutBlocks = BLOCK.matcher(Files.readString(document)).replaceAll("");
+        return HEADING.matcher(withoutBlocks)
+                .results()
+                .map(heading -> heading.group(1)
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^a-z0-9_ -]", "")
+                        .replace(' ', '-'))
+                .toList();
     }
 
     @Test
     void theDocumentsAreFound() {
-        assertThat(documents())
-                .contains(ROOT.resolve("README.md"), ROOT.resolve("provider-local/README.md"))
-                .containsAll(GuideTest.chapters().toList());
+        assertThat(documents()).contains(ROOT.resolve("README.md"), ROOT.resolve("provider-local/README.md"));
+        assertThat(ManualTest.pages())
+                .contains(ROOT.resolve("docs/start/plain-java.md"), ROOT.resolve("docs/guide/7-operators-day.md"));
     }
 
     @Test
     void theCompilerIsAsked() {
-        assertThat(new ShownCode("", "java.util.*", "Lost lost = null;").errors(classes))
+        assertThat(ShownCode.body("", "", "java.util.*", "Lost lost = null;").errors(classes))
                 .contains("Lost");
-        assertThat(new ShownCode("int one", "java.util.*", "int two = one;").errors(classes))
+        assertThat(ShownCode.body("", "int one", "java.util.*", "int two = one;")
+                        .errors(classes))
                 .isEmpty();
     }
 
