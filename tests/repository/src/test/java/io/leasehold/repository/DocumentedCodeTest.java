@@ -92,13 +92,17 @@ class DocumentedCodeTest {
     @MethodSource("documents")
     void itsLinksLeadSomewhere(Path document) throws IOException {
         List<String> broken = new ArrayList<>();
-        for (MatchResult link : LINK.matcher(Files.readString(document)).results().toList()) {
+        for (MatchResult link :
+                LINK.matcher(Files.readString(document)).results().toList()) {
             Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
-            if (!Files.exists(target) || (link.group(2) != null && !anchorsOf(target).contains(link.group(2)))) {
+            if (!Files.exists(target)
+                    || (link.group(2) != null && !anchorsOf(target).contains(link.group(2)))) {
                 broken.add(link.group());
             }
         }
-        assertThat(broken).as("links of %s to a missing file or heading", document).isEmpty();
+        assertThat(broken)
+                .as("links of %s to a missing file or heading", document)
+                .isEmpty();
     }
 
     /** The anchors that GitHub makes of the headings. */

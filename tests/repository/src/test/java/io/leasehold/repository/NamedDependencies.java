@@ -56,10 +56,11 @@ final class NamedDependencies {
             return;
         }
         for (Dependency dependency : artifact.brings) {
-            List<String> excludedBelow = Stream.concat(excluded.stream(), dependency.excluded.stream()).toList();
+            List<String> excludedBelow = Stream.concat(excluded.stream(), dependency.excluded.stream())
+                    .toList();
             withId(dependency.id)
-                .filter(brought -> !excluded.contains(brought.id) && !excluded.contains("*"))
-                .forEach(brought -> add(brought, excludedBelow, chosen));
+                    .filter(brought -> !excluded.contains(brought.id) && !excluded.contains("*"))
+                    .forEach(brought -> add(brought, excludedBelow, chosen));
         }
     }
 
@@ -113,8 +114,12 @@ final class NamedDependencies {
                 .flatMap(dependencies -> children(dependencies, "dependency"))
                 .filter(dependency -> PASSED_ON.contains(text(dependency, "scope")))
                 .filter(dependency -> !text(dependency, "optional").equals("true"))
-                .map(dependency -> new Dependency(text(dependency, "artifactId"), children(dependency, "exclusions")
-.flatMap(exclusions -> children(exclusions, "exclusion")).map(exclusion -> text(exclusion, "artifactId")).toList()))
+                .map(dependency -> new Dependency(
+                        text(dependency, "artifactId"),
+                        children(dependency, "exclusions")
+                                .flatMap(exclusions -> children(exclusions, "exclusion"))
+                                .map(exclusion -> text(exclusion, "artifactId"))
+                                .toList()))
                 .toList();
     }
 
