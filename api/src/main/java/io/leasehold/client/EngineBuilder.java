@@ -14,6 +14,7 @@ import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
 import java.security.SecureRandom;
@@ -29,7 +30,6 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /** Collects what a client is made of, and opens it. If something fails, nothing is left open (rule 12.3). */
 public final class EngineBuilder implements LeaseClient.Builder {
@@ -218,7 +218,8 @@ public final class EngineBuilder implements LeaseClient.Builder {
     }
 
     WriteLeaseProvider openProvider(ClientThreads threads) {
-        WriteLeaseProvider opened = usable(Objects.requireNonNull(opener).open(new Context(this, threads)));
+        WriteLeaseProvider opened = usable(
+                LinkageErrors.whileOpening(() -> Objects.requireNonNull(opener).open(new Context(this, threads))));
         try {
             requireCapabilities(opened.traits());
             return opened;
@@ -256,8 +257,11 @@ public final class EngineBuilder implements LeaseClient.Builder {
 
         @Override
         public void withdrawn(Capability capability, String reason) {
-            LOG.atLevel(builder.required.contains(capability) ? Level.WARN : Level.INFO)
-                    .log("capability {} is withdrawn: {}", capability, reason);
+            if (builder.required.contains(capability)) {
+                LOG.warn("capability {} is withdrawn: {}", capability, reason);
+            } else {
+                LOG.info("capability {} is withdrawn: {}", capability, reason);
+            }
             threads.emit(() -> new LeaseEvent.CapabilityWithdrawn(
                     capability, reason, Instant.ofEpochMilli(clock().wallMillis()), clock().nanoTime()));
         }

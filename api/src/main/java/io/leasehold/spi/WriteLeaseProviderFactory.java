@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -75,16 +76,18 @@ public interface WriteLeaseProviderFactory {
      * @param context the clock and the scheduler of the provider
      * @return a provider that the caller closes
      * @throws IllegalArgumentException if no factory or several serve the scheme, saying what to add or remove and what could not
-     *     be loaded, or if a setting is unknown or malformed
+     *     be loaded; if a setting is unknown or malformed; or if the driver's libraries clash, as {@link LinkageErrors} says
      */
     static WriteLeaseProvider open(ProviderSettings settings, ProviderContext context) {
-        WriteLeaseProviderFactory factory = factoryOf(settings.scheme());
-        settings.requireOnly(factory.settings());
-        return factory.create(settings, context);
+        return LinkageErrors.whileOpening(() -> {
+            WriteLeaseProviderFactory factory = factoryOf(settings.scheme());
+            settings.requireOnly(factory.settings());
+            return factory.create(settings, context);
+        });
     }
 
     private static WriteLeaseProviderFactory factoryOf(String scheme) {
-        TreeSet<String> failures = new TreeSet<>();
+        TreeMap<String, Throwable> failures = new TreeMap<>();
         List<WriteLeaseProviderFactory> all = load(failures);
         List<WriteLeaseProviderFactory> serving =
                 all.stream().filter(factory -> factory.scheme().equals(scheme)).toList();
@@ -94,11 +97,12 @@ public interface WriteLeaseProviderFactory {
                     .toList();
         }
         if (serving.isEmpty()) {
+            explainIfBroken(artifactOf(scheme), failures);
             TreeSet<String> known =
                     all.stream().map(WriteLeaseProviderFactory::scheme).collect(Collectors.toCollection(TreeSet::new));
             throw new IllegalArgumentException("no provider on the class path serves '" + scheme + ":'; it has "
                     + (known.isEmpty() ? "none" : String.join(", ", known)) + ": " + advice(scheme)
-                    + (failures.isEmpty() ? "" : "; could not be loaded: " + String.join("; ", failures)));
+                    + (failures.isEmpty() ? "" : "; could not be loaded: " + String.join("; ", failures.keySet())));
         }
         if (serving.size() > 1) {
             String names = serving.stream()
@@ -111,8 +115,20 @@ public interface WriteLeaseProviderFactory {
         return serving.get(0);
     }
 
-    private static String advice(String scheme) {
-        String artifact = switch (scheme.replaceFirst("-(sentinel|cluster)$", "")) {
+    /** Throws if one of our providers is there and cannot be loaded. An error that names no factory may be that of any. */
+    private static void explainIfBroken(String artifact, Map<String, Throwable> failures) {
+        if (hasClassesOf(artifact)) {
+            failures.forEach((text, failure) -> {
+                if (failure instanceof LinkageError || text.contains(packageOf(artifact) + ".")) {
+                    LinkageErrors.throwIfCauseOf(failure);
+                }
+            });
+        }
+    }
+
+    /** Without "leasehold-". Empty if the scheme is none of ours. */
+    private static String artifactOf(String scheme) {
+        return switch (scheme.replaceFirst("-(sentinel|cluster)$", "")) {
             case "file", "local" -> "provider-local";
             case "jdbc", "postgres", "postgresql", "mysql", "mariadb" -> "provider-jdbc";
             case "redis", "rediss", "valkey", "valkeys" -> "provider-redis";
@@ -121,6 +137,15 @@ public interface WriteLeaseProviderFactory {
             case "raft-member" -> scheme;
             default -> "";
         };
+    }
+
+    private static String advice(String scheme) {
+        String artifact = artifactOf(scheme);
+        if (hasClassesOf(artifact)) {
+            return "the classes of leasehold-" + artifact
+                    + " are there, but its service file is not in use; a shaded jar has to merge"
+                    + " META-INF/services, in Maven with the ServicesResourceTransformer (docs/operate/class-paths.md)";
+        }
         if (!artifact.isEmpty()) {
             return "add the artifact leasehold-" + artifact + " or correct the scheme";
         }
@@ -129,17 +154,26 @@ public interface WriteLeaseProviderFactory {
                 : "correct the scheme, or add the artifact of its provider";
     }
 
+    private static boolean hasClassesOf(String artifact) {
+        return !artifact.isEmpty()
+                && Libraries.ofApplication().has(packageOf(artifact).replace('.', '/') + "/package-info.class");
+    }
+
+    private static String packageOf(String artifact) {
+        return "io.leasehold." + artifact.replace("provider-", "").replace('-', '.');
+    }
+
     /**
      * Lists the factories of all providers on the class path, for tools that show them. Leaves out those that cannot be loaded.
      *
      * @return each once, sorted by scheme
      */
     static List<WriteLeaseProviderFactory> installed() {
-        return load(new TreeSet<>());
+        return load(new TreeMap<>());
     }
 
     /** Adds to {@code failures} why a provider could not be loaded. */
-    private static List<WriteLeaseProviderFactory> load(Set<String> failures) {
+    private static List<WriteLeaseProviderFactory> load(Map<String, Throwable> failures) {
         Map<String, WriteLeaseProviderFactory> byClass = new HashMap<>();
         ClassLoader context = Thread.currentThread().getContextClassLoader();
         ClassLoader own = WriteLeaseProviderFactory.class.getClassLoader();
@@ -155,7 +189,9 @@ public interface WriteLeaseProviderFactory {
     }
 
     private static void load(
-            @Nullable ClassLoader loader, Map<String, WriteLeaseProviderFactory> byClass, Set<String> failures) {
+            @Nullable ClassLoader loader,
+            Map<String, WriteLeaseProviderFactory> byClass,
+            Map<String, Throwable> failures) {
         Iterator<WriteLeaseProviderFactory> factories =
                 ServiceLoader.load(WriteLeaseProviderFactory.class, loader).iterator();
         while (true) {
@@ -166,7 +202,7 @@ public interface WriteLeaseProviderFactory {
                 WriteLeaseProviderFactory factory = factories.next();
                 byClass.putIfAbsent(factory.getClass().getName(), factory);
             } catch (ServiceConfigurationError | LinkageError e) {
-                failures.add(e.getCause() == null ? e.toString() : e.getMessage() + " (" + e.getCause() + ")");
+                failures.put(e.getCause() == null ? e.toString() : e.getMessage() + " (" + e.getCause() + ")", e);
                 if (e.getCause() instanceof IOException) {
                     // The loader cannot list its resources, so the iterator would throw the same error again and again.
                     return;

@@ -10,6 +10,7 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.dynamodb.DynamoDbRecordStore.Address;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.recordstore.spi.ReadCosts;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
@@ -184,6 +185,10 @@ public final class DynamoDbLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
+        return LinkageErrors.whileOpening(() -> provider(context));
+    }
+
+    private WriteLeaseProvider provider(ProviderContext context) {
         Address address = new Address(table, keyAttribute, namespace);
         Connection connection = connect(context.clock());
         try {
@@ -200,7 +205,7 @@ public final class DynamoDbLeases implements ProviderBuilder {
                 provider.withdraw(Capability.SURVIVES_FAILOVER, safe.unknown());
             }
             return provider;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             connection.close();
             throw e;
         }

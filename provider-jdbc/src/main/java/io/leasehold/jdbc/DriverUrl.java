@@ -67,7 +67,7 @@ final class DriverUrl implements Connections.Source {
     }
 
     /**
-     * Opens nothing yet.
+     * Opens nothing yet, but requires a driver for the URL.
      *
      * @param own the names of the settings that the driver does not get
      * @param others all other settings, decoded
@@ -75,7 +75,8 @@ final class DriverUrl implements Connections.Source {
     static Connections.Source of(ProviderSettings settings, Set<String> own, Map<String, String> others) {
         if (DatabaseUri.DRIVERS.containsKey(settings.scheme())) {
             Reading translated = DatabaseUri.reading(settings, others);
-            return new DriverUrl(Secrets.maskValue(translated.url()), translated.url(), List.of(translated));
+            return new DriverUrl(Secrets.maskValue(translated.url()), translated.url(), List.of(translated))
+                    .requireDriver();
         }
         Reading decoded = new Reading("jdbc:" + settings.path(), others);
         if (decoded.url()
@@ -85,7 +86,8 @@ final class DriverUrl implements Connections.Source {
         }
         Optional<String> url = settings.jdbcUrl();
         List<Reading> readings = url.isEmpty() ? List.of(decoded) : readings(url.get(), own, decoded);
-        return new DriverUrl(settings.toString(), readings.get(0).url().replaceFirst("(?s)\\?.*", ""), readings);
+        return new DriverUrl(settings.toString(), readings.get(0).url().replaceFirst("(?s)\\?.*", ""), readings)
+                .requireDriver();
     }
 
     private static List<Reading> readings(String url, Set<String> own, Reading decoded) {
@@ -128,9 +130,6 @@ final class DriverUrl implements Connections.Source {
     @Override
     public Connection getConnection() throws SQLException {
         List<Reading> known = readings;
-        if (!hasDriver(base) && !base.startsWith("jdbc:mysql:")) {
-            throw noDriver();
-        }
         try {
             return connect(known.get(0));
         } catch (SQLException first) {
@@ -152,9 +151,6 @@ final class DriverUrl implements Connections.Source {
         try {
             if (!base.startsWith("jdbc:mysql:") || hasDriver(reading.url())) {
                 return reading.connect();
-            }
-            if (!hasDriver("jdbc:mariadb://localhost")) {
-                throw noDriver();
             }
             return MySqlByMariaDbDriver.connect(reading);
         } catch (SQLException e) {
@@ -180,8 +176,14 @@ final class DriverUrl implements Connections.Source {
         }
     }
 
-    private SQLException noDriver() {
-        return new SQLException(
-                "No suitable driver found for " + shown + "; add the database's driver, or correct the URL", "08001");
+    private DriverUrl requireDriver() {
+        boolean isServed = base.startsWith("jdbc:mysql:")
+                ? hasDriver("jdbc:mysql://localhost") || hasDriver("jdbc:mariadb://localhost")
+                : hasDriver(base);
+        if (!isServed) {
+            throw new IllegalArgumentException("No suitable driver found for " + shown
+                    + "; add the database's driver, or correct the URL. A shaded jar has to merge META-INF/services");
+        }
+        return this;
     }
 }

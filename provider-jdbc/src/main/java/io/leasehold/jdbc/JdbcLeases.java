@@ -8,6 +8,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.sql.Connection;
@@ -120,6 +121,10 @@ public final class JdbcLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
+        return LinkageErrors.whileOpening(() -> provider(context));
+    }
+
+    private WriteLeaseProvider provider(ProviderContext context) {
         JdbcRecordStore store = connect(context);
         RecordStoreProvider provider =
                 RecordStoreProvider.over(store, context).traits(traits(store)).build();

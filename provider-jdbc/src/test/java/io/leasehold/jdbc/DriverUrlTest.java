@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +68,26 @@ class DriverUrlTest {
                 .isInstanceOfAny(LeaseUnavailableException.class, IllegalArgumentException.class)
                 .satisfies(error -> assertThat(Stream.iterate(error, Objects::nonNull, Throwable::getCause))
                         .noneMatch(cause -> cause.toString().contains("s3cret")));
+    }
+
+    @Test
+    void aMissingDriverIsNoOutage() {
+        assertThatThrownBy(() -> LeaseClient.open("jdbc:nosuch://127.0.0.1/db"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("No suitable driver", "META-INF/services");
+    }
+
+    @Test
+    void aLinkageErrorOfTheDriverIsNoOutage() {
+        LinkageError clash = new NoSuchMethodError("com.example.Driver.connect()");
+        DataSource broken = (DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {DataSource.class}, (proxy, method, arguments) -> {
+                    throw clash;
+                });
+
+        assertThatThrownBy(() -> JdbcLeases.using(broken).open())
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasCause(clash);
     }
 
     @Test

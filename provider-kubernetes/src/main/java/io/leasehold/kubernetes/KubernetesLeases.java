@@ -2,6 +2,7 @@ package io.leasehold.kubernetes;
 
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.net.http.HttpClient;
@@ -42,7 +43,8 @@ public final class KubernetesLeases implements ProviderBuilder {
 
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return new KubernetesProviderFactory(this::server).create(ProviderSettings.parse(uri), context);
+        return LinkageErrors.whileOpening(
+                () -> new KubernetesProviderFactory(this::server).create(ProviderSettings.parse(uri), context));
     }
 
     private ApiServer server(ProviderSettings settings) {

@@ -2,6 +2,7 @@ package io.leasehold.local;
 
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.nio.file.Path;
@@ -25,6 +26,6 @@ public final class FileLeases implements ProviderBuilder {
 
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return new FileProviderFactory().create(settings, context);
+        return LinkageErrors.whileOpening(() -> new FileProviderFactory().create(settings, context));
     }
 }

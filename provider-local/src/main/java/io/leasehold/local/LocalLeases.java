@@ -2,6 +2,7 @@ package io.leasehold.local;
 
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 
@@ -23,6 +24,6 @@ public final class LocalLeases implements ProviderBuilder {
 
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return new LocalProviderFactory().create(settings, context);
+        return LinkageErrors.whileOpening(() -> new LocalProviderFactory().create(settings, context));
     }
 }

@@ -5,8 +5,10 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.LoadBalancerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.NameResolverRegistry;
 import io.grpc.netty.NettyChannelBuilder;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
@@ -73,6 +75,7 @@ public final class Access {
      * @return for {@link RaftGroup}
      */
     public static RaftGroup.Channels channels(Optional<Tls> tls, Supplier<String> secret) {
+        requireServices();
         Optional<SslContext> context = tls.map(files -> http2(files.context(), ClientAuth.NONE));
         return address -> {
             NettyChannelBuilder channel = NettyChannelBuilder.forTarget("dns:///" + address)
@@ -84,6 +87,16 @@ public final class Access {
             context.ifPresentOrElse(channel::sslContext, channel::usePlaintext);
             return channel.build();
         };
+    }
+
+    /** Several jars have a service file of the same name. Without all of them, gRPC would report members that cannot be reached. */
+    private static void requireServices() {
+        if (NameResolverRegistry.getDefaultRegistry().getProviderForScheme("dns") == null
+                || LoadBalancerRegistry.getDefaultRegistry().getProvider("pick_first") == null) {
+            throw new IllegalArgumentException("gRPC does not find its name resolvers or load balancers; a shaded jar"
+                    + " has to merge META-INF/services, in Maven with the ServicesResourceTransformer"
+                    + " (docs/operate/class-paths.md)");
+        }
     }
 
     /**

@@ -27,6 +27,7 @@ import io.leasehold.raft.protocol.Read;
 import io.leasehold.raft.protocol.StatusRequest;
 import io.leasehold.raft.protocol.Stored;
 import io.leasehold.raft.protocol.WatchOrder;
+import io.leasehold.spi.LinkageErrors;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.time.Duration;
@@ -312,6 +313,7 @@ public final class RaftGroup implements AutoCloseable {
 
     /** Throws unless the request may be sent again. */
     private static void requireHarmless(String what, boolean mayBeRepeated, Exception failure, String why) {
+        LinkageErrors.throwIfCauseOf(failure);
         switch (Status.fromThrowable(failure).getCode()) {
             case FAILED_PRECONDITION -> {} // surely nothing changed
             case INVALID_ARGUMENT -> throw new IllegalArgumentException(why, failure);

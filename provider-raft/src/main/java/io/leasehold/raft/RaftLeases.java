@@ -2,6 +2,7 @@ package io.leasehold.raft;
 
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 
@@ -25,6 +26,6 @@ public final class RaftLeases implements ProviderBuilder {
 
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return new RaftProviderFactory().create(settings, context);
+        return LinkageErrors.whileOpening(() -> new RaftProviderFactory().create(settings, context));
     }
 }

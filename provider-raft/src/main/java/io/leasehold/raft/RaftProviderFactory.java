@@ -76,7 +76,7 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
         try {
             // the first request of a JVM loads gRPC, and that may take longer than a short lease lasts
             group.awaitLeader(settings.get(CONNECT_TIMEOUT));
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             group.close();
             throw e;
         }

@@ -5,6 +5,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.spi.Deadline;
+import io.leasehold.spi.LinkageErrors;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisException;
 import java.util.Objects;
@@ -125,11 +126,17 @@ final class Failure extends Exception {
 
     /** Whether the server has said that it is not ready. One that has too many clients may close the connection before the driver can read that. */
     boolean isOfBusyServer() {
+        if (LinkageErrors.isCauseOf(reason)) {
+            return false;
+        }
         return hasMessage(BUSY) || causes().anyMatch(error -> CLOSED_BEFORE_HANDSHAKE.equals(error.getMessage()));
     }
 
     /** Whether surely nothing changed, and the same request may succeed in a moment, at this server or another one. */
     boolean isWorthAnotherTry() {
+        if (LinkageErrors.isCauseOf(reason)) {
+            return false;
+        }
         return (reason instanceof RedisConnectionException && !hasMessage(WRONG_LOGIN))
                 || isOfBusyServer()
                 || ELSEWHERE.contains(word())

@@ -8,6 +8,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.redis.RedisProviderFactory.ServerClock;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.lettuce.core.ClientOptions;
@@ -120,7 +121,7 @@ public final class RedisLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return open(servers.apply(context), settings.build(), context);
+        return LinkageErrors.whileOpening(() -> open(servers.apply(context), settings.build(), context));
     }
 
     /** The servers are closed with the provider, or at once if it cannot be opened. */
@@ -130,6 +131,9 @@ public final class RedisLeases implements ProviderBuilder {
         } catch (InterruptedException | Failure | RuntimeException e) {
             servers.close();
             throw unusable(e);
+        } catch (Error e) {
+            servers.close();
+            throw e;
         }
     }
 

@@ -22,6 +22,15 @@ class FailureTest {
 
     private static final String KEY = "orders";
 
+    @Test
+    void aConnectionThatFailsWithALinkageErrorIsNotTriedAgain() {
+        Failure failure = Failure.notSent(new NoClassDefFoundError("io/netty/channel/IoHandler"));
+
+        assertThat(failure.isWorthAnotherTry()).isFalse();
+        assertThat(Failure.notSent(new IOException("refused")).isWorthAnotherTry())
+                .isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -2,6 +2,7 @@ package io.leasehold.s3;
 
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import software.amazon.awssdk.services.s3.DelegatingS3Client;
@@ -34,6 +35,7 @@ public final class S3Leases implements ProviderBuilder {
 
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return new S3ProviderFactory(unused -> client).create(ProviderSettings.parse(uri), context);
+        return LinkageErrors.whileOpening(
+                () -> new S3ProviderFactory(unused -> client).create(ProviderSettings.parse(uri), context));
     }
 }

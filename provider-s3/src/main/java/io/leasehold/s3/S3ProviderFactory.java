@@ -103,7 +103,7 @@ public final class S3ProviderFactory extends RecordStoreFactory {
                 store.startForgetting(deadline);
             }
             return store;
-        } catch (Exception e) {
+        } catch (Exception | Error e) {
             store.close();
             throw e;
         }

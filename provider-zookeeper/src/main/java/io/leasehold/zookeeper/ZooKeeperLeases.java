@@ -5,6 +5,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
@@ -124,8 +125,8 @@ public final class ZooKeeperLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return open(
-                connection, new Layout(base + "/" + namespace), newZnodes, startsForgetting, connectTimeout, context);
+        return LinkageErrors.whileOpening(() -> open(
+                connection, new Layout(base + "/" + namespace), newZnodes, startsForgetting, connectTimeout, context));
     }
 
     /** Closes the connection if it throws (rule 12.3). */

@@ -6,6 +6,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Answers;
 import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -74,6 +75,8 @@ public final class ParallelRequests implements AutoCloseable {
                 answers.answered(key, request.within(left));
             } catch (Exception e) {
                 answers.failed(key, e);
+            } catch (LinkageError e) { // or the caller would wait for its timeout, and report an outage
+                answers.failed(key, new CompletionException(e));
             }
         });
     }
