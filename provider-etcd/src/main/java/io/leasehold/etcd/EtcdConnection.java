@@ -1,10 +1,7 @@
 package io.leasehold.etcd;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.etcd.jetcd.Client;
-import io.etcd.jetcd.ClientBuilder;
 import io.etcd.jetcd.Constants;
-import io.etcd.jetcd.KV;
 import io.etcd.jetcd.options.GetOption;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -39,7 +36,7 @@ final class EtcdConnection implements AutoCloseable {
     /** After so long without a request a proxy may have forgotten the connection, without telling either side. */
     private static final Duration IDLE = Duration.ofSeconds(5);
 
-    /** Ends calls that jetcd makes by itself, such as the authentication for a watch. */
+    /** Ends calls that nobody waits for, such as the authentication for a watch. */
     private static final Duration LONGEST_CALL = Duration.ofSeconds(10);
 
     private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
@@ -56,12 +53,12 @@ final class EtcdConnection implements AutoCloseable {
             Context.keyWithDefault("leasehold-options", within(LONGEST_CALL));
 
     private final LeaseClock clock;
-    private final Supplier<Client> client;
+    private final Supplier<EtcdClient> client;
     private final @Nullable Members members; // null for the client of an application
     private volatile long lastAnswer;
     private volatile boolean isClosed;
 
-    private EtcdConnection(LeaseClock clock, Supplier<Client> client, @Nullable Members members) {
+    private EtcdConnection(LeaseClock clock, Supplier<EtcdClient> client, @Nullable Members members) {
         this.clock = clock;
         this.client = client;
         this.members = members;
@@ -73,35 +70,23 @@ final class EtcdConnection implements AutoCloseable {
         return to(settings.client(), settings.targets(), settings.namespace(), clock);
     }
 
-    static EtcdConnection to(ClientBuilder settings, List<String> targets, Namespace namespace, LeaseClock clock) {
-        ClientBuilder own = settings.copy()
-                .waitForReady(false)
-                .retryMaxAttempts(0)
-                .executorService(MoreExecutors.newDirectExecutorService()) // so that a call finds its OPTIONS
-                .keepaliveTime(Duration.ofSeconds(10))
-                .keepaliveTimeout(Duration.ofSeconds(5))
-                .keepaliveWithoutCalls(false) // etcd closes a connection that pings without a call
-                .interceptor(new UnaryCalls());
+    static EtcdConnection to(GrpcClient.Options options, List<String> targets, Namespace namespace, LeaseClock clock) {
+        GrpcClient.Options own = options.with(new UnaryCalls());
         GetOption count = GetOption.builder().withCountOnly(true).build();
         Members members = new Members(
                 targets,
-                target -> open(own, target),
+                target -> new GrpcClient(own, target),
                 (to, timeout) -> send(
                         to,
-                        probed -> probed.getKVClient().get(namespace.path(""), count),
+                        probed -> probed.get(namespace.path(""), count),
                         Context.ROOT.withValue(OPTIONS, within(timeout))));
         return new EtcdConnection(clock, members::current, members);
     }
 
-    private static Client open(ClientBuilder settings, String target) {
-        Client opened = settings.copy().target(target).build();
-        KV unused = opened.getKVClient(); // makes the channel: one that jetcd made after a close would stay open
-        return opened;
-    }
-
     /** Uses the client of an application. */
     static EtcdConnection of(Client client, LeaseClock clock) {
-        return new EtcdConnection(clock, () -> client, null);
+        JetcdClient borrowed = new JetcdClient(client);
+        return new EtcdConnection(clock, () -> borrowed, null);
     }
 
     private static UnaryOperator<CallOptions> within(Duration timeout) {
@@ -133,29 +118,29 @@ final class EtcdConnection implements AutoCloseable {
     }
 
     /** The client now; for streams, which report their end to {@link #streamFailed}. */
-    Client client() {
+    EtcdClient client() {
         return client.get();
     }
 
-    void streamFailed(Client target, Throwable failure) {
+    void streamFailed(EtcdClient target, Throwable failure) {
         if (members != null && EtcdErrors.mayPass(failure)) {
             CompletableFuture<Void> unused = members.doubt(target, Duration.ZERO);
         }
     }
 
     /** Sends a request that changes nothing, and waits for the answer. */
-    <T> T read(Function<Client, CompletableFuture<T>> request, Duration timeout)
+    <T> T read(Function<EtcdClient, CompletableFuture<T>> request, Duration timeout)
             throws InterruptedException, ExecutionException, TimeoutException {
         return beginRead(request, timeout).answer();
     }
 
     /** Does not block, so that several reads can be under way together. The caller asks for the answer or cancels. */
-    <T> Request<T> beginRead(Function<Client, CompletableFuture<T>> request, Duration timeout) {
+    <T> Request<T> beginRead(Function<EtcdClient, CompletableFuture<T>> request, Duration timeout) {
         return new Request<>(request, Members.after(timeout), EtcdErrors::mayPass);
     }
 
     /** As {@link #beginRead}, for a request that names its member. It is sent once, and says nothing about the member in use. */
-    <T> Sent<T> sendToMember(Function<Client, CompletableFuture<T>> request) {
+    <T> Sent<T> sendToMember(Function<EtcdClient, CompletableFuture<T>> request) {
         return new Sent<>(client(), request);
     }
 
@@ -164,7 +149,7 @@ final class EtcdConnection implements AutoCloseable {
      *
      * @throws TimeoutException if none came; what had not been sent by then never is
      */
-    <T> T write(Function<Client, CompletableFuture<T>> request, Duration timeout)
+    <T> T write(Function<EtcdClient, CompletableFuture<T>> request, Duration timeout)
             throws InterruptedException, ExecutionException, TimeoutException {
         Deadline deadline = Members.after(timeout);
         if (members != null && clock.nanoTime() - lastAnswer > IDLE.toNanos() && !awaitMember(client(), deadline)) {
@@ -178,7 +163,7 @@ final class EtcdConnection implements AutoCloseable {
     }
 
     /** Blocks until that client or its successor has answered a probe. False if the deadline comes first. */
-    private boolean awaitMember(Client doubted, Deadline deadline) throws InterruptedException {
+    private boolean awaitMember(EtcdClient doubted, Deadline deadline) throws InterruptedException {
         if (members == null) {
             return true;
         }
@@ -205,13 +190,15 @@ final class EtcdConnection implements AutoCloseable {
 
     /** A request with its repetitions. One thread uses it. */
     final class Request<T> {
-        private final Function<Client, CompletableFuture<T>> request;
+        private final Function<EtcdClient, CompletableFuture<T>> request;
         private final Deadline deadline;
         private final Predicate<Throwable> mayBeRepeated;
         private Sent<T> sent;
 
         private Request(
-                Function<Client, CompletableFuture<T>> request, Deadline deadline, Predicate<Throwable> mayBeRepeated) {
+                Function<EtcdClient, CompletableFuture<T>> request,
+                Deadline deadline,
+                Predicate<Throwable> mayBeRepeated) {
             this.request = request;
             this.deadline = deadline;
             this.mayBeRepeated = mayBeRepeated;
@@ -273,12 +260,12 @@ final class EtcdConnection implements AutoCloseable {
 
     /** One call. A deadline of gRPC's would end it as well, but its timer wakes a thread of the transport once to be set and once to be cancelled. */
     static final class Sent<T> {
-        private final Client client;
+        private final EtcdClient client;
         private final Context.CancellableContext context =
                 Context.current().withValue(OPTIONS, options -> options).withCancellation();
         private final CompletableFuture<T> answer;
 
-        private Sent(Client client, Function<Client, CompletableFuture<T>> request) {
+        private Sent(EtcdClient client, Function<EtcdClient, CompletableFuture<T>> request) {
             this.client = client;
             this.answer = send(client, request, context);
         }
@@ -306,7 +293,7 @@ final class EtcdConnection implements AutoCloseable {
     }
 
     private static <T> CompletableFuture<T> send(
-            Client to, Function<Client, CompletableFuture<T>> request, Context context) {
+            EtcdClient to, Function<EtcdClient, CompletableFuture<T>> request, Context context) {
         try {
             return context.call(() -> request.apply(to));
         } catch (Exception e) {

@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.LinkageErrors;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
@@ -31,6 +32,8 @@ final class EtcdErrors {
 
     private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
     private static final String TOO_MANY_OPERATIONS = "etcdserver: too many operations in txn request";
+    private static final String INVALID_TOKEN = "etcdserver: invalid auth token";
+    private static final String OLD_TOKEN = "etcdserver: revision of auth store is old";
 
     /** A member refuses a Txn with this only before it proposes it, and only if the call asks for a leader. */
     private static final String NO_LEADER = "etcdserver: no leader";
@@ -39,8 +42,8 @@ final class EtcdErrors {
     private static final Set<String> PASSING = Set.of(
             "etcdserver: too many requests",
             "etcdserver: not capable",
-            "etcdserver: invalid auth token",
-            "etcdserver: revision of auth store is old",
+            INVALID_TOKEN,
+            OLD_TOKEN,
             "etcdserver: rpc not supported for learner");
 
     /** Refused before the proposal, or refused by every member alike when it was applied. */
@@ -53,8 +56,8 @@ final class EtcdErrors {
             "etcdserver: duplicate key given in txn request",
             "etcdserver: key is not provided",
             "etcdserver: permission denied",
-            "etcdserver: invalid auth token",
-            "etcdserver: revision of auth store is old",
+            INVALID_TOKEN,
+            OLD_TOKEN,
             "etcdserver: authentication failed, invalid user ID or password",
             "etcdserver: authentication is not enabled",
             "etcdserver: user name is empty",
@@ -122,6 +125,9 @@ final class EtcdErrors {
 
     /** Whether the same request may succeed a little later, or on another member. */
     static boolean mayPass(Throwable failure) {
+        if (LinkageErrors.isCauseOf(failure)) {
+            return false;
+        }
         return getCausalChain(failure).stream().anyMatch(TimeoutException.class::isInstance)
                 || hasStatus(
                         failure,
@@ -136,6 +142,13 @@ final class EtcdErrors {
                 .anyMatch(cause -> cause instanceof SSLHandshakeException
                         || cause instanceof UnknownHostException
                         || cause instanceof UnresolvedAddressException);
+    }
+
+    /** The same request may succeed with a new token. */
+    static boolean isAboutToken(Throwable failure) {
+        return hasStatus(
+                failure,
+                status -> text(status).equals(INVALID_TOKEN) || text(status).equals(OLD_TOKEN));
     }
 
     /** The user may not do this. */

@@ -6,6 +6,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
@@ -75,6 +76,10 @@ public final class EtcdLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
+        return LinkageErrors.whileOpening(() -> provider(context));
+    }
+
+    private WriteLeaseProvider provider(ProviderContext context) {
         Namespace records = new Namespace(namespace);
         EtcdConnection connection = EtcdConnection.of(client, context.clock());
         EtcdServer server = new EtcdServer(connection, records, OPENING);
@@ -87,7 +92,7 @@ public final class EtcdLeases implements ProviderBuilder {
         try {
             EtcdServer server = new EtcdServer(connection, records, settings.connectTimeout());
             return provider(connection, records, context, server.inspect(settings.targets(), settings.tls()));
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             connection.close();
             throw e;
         }

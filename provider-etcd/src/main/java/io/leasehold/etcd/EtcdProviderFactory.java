@@ -1,8 +1,5 @@
 package io.leasehold.etcd;
 
-import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.Client;
-import io.etcd.jetcd.ClientBuilder;
 import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
@@ -20,7 +17,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.internal.InternalThreadLocalMap;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -73,7 +69,6 @@ public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
     record Settings(ProviderSettings given) {
 
         private static final String DEFAULT_PORT = "2379";
-        private static final Duration LONGEST_CONNECT = Duration.ofSeconds(5);
 
         private static final Setting<String> NAMESPACE = Setting.text(
                 "namespace",
@@ -115,25 +110,21 @@ public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
             return host.matches(".*:[0-9]+") ? host : host + ":" + DEFAULT_PORT;
         }
 
-        /** Without a target. */
-        ClientBuilder client() {
-            ClientBuilder client = Client.builder().connectTimeout(LONGEST_CONNECT);
-            given.userInfo().ifPresent(text -> authenticate(client, text));
-            tls().ifPresent(context -> client.sslContext(http2(context)));
-            return client;
+        GrpcClient.Options client() {
+            return new GrpcClient.Options(
+                    tls().map(Settings::http2), given.userInfo().map(Settings::login), List.of());
         }
 
         Optional<SSLContext> tls() {
             return Tls.of(given).map(Tls::context);
         }
 
-        private static void authenticate(ClientBuilder client, String userInfo) {
+        private static GrpcClient.Login login(String userInfo) {
             int colon = userInfo.indexOf(':');
             if (colon < 1 || colon == userInfo.length() - 1) {
                 throw new IllegalArgumentException("the credentials of an etcd URI need the form user:password");
             }
-            client.user(ByteSequence.from(userInfo.substring(0, colon), StandardCharsets.UTF_8))
-                    .password(ByteSequence.from(userInfo.substring(colon + 1), StandardCharsets.UTF_8));
+            return new GrpcClient.Login(userInfo.substring(0, colon), userInfo.substring(colon + 1));
         }
 
         /** For gRPC, which speaks nothing else. */

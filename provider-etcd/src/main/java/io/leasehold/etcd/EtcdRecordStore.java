@@ -86,7 +86,7 @@ final class EtcdRecordStore implements RecordStore {
     public Optional<Stored> read(String key, Duration timeout) throws InterruptedException {
         try {
             GetResponse response =
-                    connection.read(client -> client.getKVClient().get(namespace.path(key)), timeout);
+                    connection.read(client -> client.get(namespace.path(key), GetOption.DEFAULT), timeout);
             return stored(key, sameLife(response).getKvs());
         } catch (ExecutionException | TimeoutException e) {
             throw EtcdErrors.ofRead(reading(key), e);
@@ -131,8 +131,7 @@ final class EtcdRecordStore implements RecordStore {
         Op[] reads = keys.stream()
                 .map(key -> Op.get(namespace.path(key), GetOption.DEFAULT))
                 .toArray(Op[]::new);
-        return connection.beginRead(
-                client -> client.getKVClient().txn().Then(reads).commit(), timeout);
+        return connection.beginRead(client -> client.txn().Then(reads).commit(), timeout);
     }
 
     private void answer(List<String> keys, Request<TxnResponse> request, Answers<Optional<Stored>> answers)
@@ -209,8 +208,7 @@ final class EtcdRecordStore implements RecordStore {
 
     private TxnResponse commit(String what, UnaryOperator<Txn> write, Duration timeout) throws InterruptedException {
         try {
-            return sameLife(connection.write(
-                    client -> write.apply(client.getKVClient().txn()).commit(), timeout));
+            return sameLife(connection.write(client -> write.apply(client.txn()).commit(), timeout));
         } catch (ExecutionException | TimeoutException e) {
             throw EtcdErrors.ofWrite(what, e);
         }
@@ -300,8 +298,7 @@ final class EtcdRecordStore implements RecordStore {
             }
             Duration left = timeout.minusNanos(clock.nanoTime() - start);
             try {
-                GetResponse page =
-                        connection.read(client -> client.getKVClient().get(from[0], range), left);
+                GetResponse page = connection.read(client -> client.get(from[0], range), left);
                 List<KeyValue> entries = page.getKvs();
                 from[0] = page.isMore()
                         ? entries.get(entries.size() - 1).getKey().concat(ByteSequence.from(new byte[1]))

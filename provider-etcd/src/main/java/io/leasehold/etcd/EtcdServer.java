@@ -111,7 +111,7 @@ final class EtcdServer {
         Op[] parts = Collections.nCopies(size, get).toArray(Op[]::new);
         try {
             return Optional.of(connection
-                    .read(client -> client.getKVClient().txn().Then(parts).commit(), timeout)
+                    .read(client -> client.txn().Then(parts).commit(), timeout)
                     .getHeader()
                     .getClusterId());
         } catch (ExecutionException | TimeoutException e) {
@@ -125,9 +125,7 @@ final class EtcdServer {
 
     private List<Member> members(Faults faults) throws InterruptedException {
         try {
-            return connection
-                    .read(client -> client.getClusterClient().listMember(), timeout)
-                    .getMembers();
+            return connection.read(client -> client.members(), timeout).getMembers();
         } catch (ExecutionException | TimeoutException e) {
             faults.unknown("the number of members", EtcdErrors.describe(e));
             return List.of();
@@ -146,8 +144,7 @@ final class EtcdServer {
         Deadline deadline =
                 Members.after(Durations.min(timeout, Durations.max(LEAST_FOR_VERSIONS, takenSoFar.multipliedBy(2))));
         List<Sent<StatusResponse>> answers = targets.stream()
-                .map(target -> connection.sendToMember(
-                        client -> client.getMaintenanceClient().statusMember(target)))
+                .map(target -> connection.sendToMember(client -> client.status(target)))
                 .toList();
         try {
             for (int i = 0; i < targets.size(); i++) {
@@ -304,8 +301,7 @@ final class EtcdServer {
                     .withSerializable(true)
                     .build();
             try {
-                GetResponse unused =
-                        connection.read(client -> client.getKVClient().get(probe, first), timeout);
+                GetResponse unused = connection.read(client -> client.get(probe, first), timeout);
                 return true;
             } catch (ExecutionException e) {
                 if (EtcdErrors.isCompacted(e)) {
@@ -329,8 +325,7 @@ final class EtcdServer {
             for (String target : targets) {
                 try {
                     long size = connection
-                            .sendToMember(
-                                    client -> client.getMaintenanceClient().statusMember(target))
+                            .sendToMember(client -> client.status(target))
                             .answer(Members.after(share))
                             .getDbSize();
                     long limit = limitOf(target, share);

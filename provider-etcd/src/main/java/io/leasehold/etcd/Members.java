@@ -1,6 +1,5 @@
 package io.leasehold.etcd;
 
-import io.etcd.jetcd.Client;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.spi.DaemonThreads;
@@ -20,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the member that gets all requests, and owns the jetcd client that reaches it. Thread-safe; no method blocks.
+ * Chooses the member that gets all requests, and owns the client that reaches it. Thread-safe; no method blocks.
  *
  * <p>When a request fails or is overdue, the member gets a probe. If that fails or is overdue too, every member gets one over a new connection, in
  * rounds with growing pauses. The first connection that answers gets the requests from then on. So the client leaves a member only for one that
@@ -46,9 +45,9 @@ final class Members implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Members.class);
 
     private final List<String> targets;
-    private final Function<String, Client> opener;
-    private final BiFunction<Client, Duration, CompletableFuture<?>> probe;
-    private volatile Client current;
+    private final Function<String, EtcdClient> opener;
+    private final BiFunction<EtcdClient, Duration, CompletableFuture<?>> probe;
+    private volatile EtcdClient current;
     private volatile Duration patience = LEAST_PATIENCE;
 
     /** Completes when a member answers again. It is done while there is no doubt. */
@@ -58,7 +57,7 @@ final class Members implements AutoCloseable {
     private volatile @Nullable Throwable lastFailure;
 
     // guarded by this
-    private final Map<String, Client> candidates = new HashMap<>();
+    private final Map<String, EtcdClient> candidates = new HashMap<>();
     private boolean isCurrentProbed;
     private boolean isFirstProbe;
     private Deadline nextRound = after(Duration.ZERO);
@@ -72,8 +71,8 @@ final class Members implements AutoCloseable {
      */
     Members(
             List<String> targets,
-            Function<String, Client> opener,
-            BiFunction<Client, Duration, CompletableFuture<?>> probe) {
+            Function<String, EtcdClient> opener,
+            BiFunction<EtcdClient, Duration, CompletableFuture<?>> probe) {
         this.targets = List.copyOf(targets);
         this.opener = opener;
         this.probe = probe;
@@ -85,7 +84,7 @@ final class Members implements AutoCloseable {
         return new Deadline(Durations.max(Duration.ZERO, time), LeaseClock.system());
     }
 
-    Client current() {
+    EtcdClient current() {
         return current;
     }
 
@@ -95,7 +94,7 @@ final class Members implements AutoCloseable {
     }
 
     /** A request over that client was answered after so much time. */
-    void answered(Client client, Duration took) {
+    void answered(EtcdClient client, Duration took) {
         patience = Durations.min(MOST_PATIENCE, Durations.max(LEAST_PATIENCE, took.multipliedBy(2)));
         if (!answering.isDone() && client == current) {
             choose(client);
@@ -108,8 +107,8 @@ final class Members implements AutoCloseable {
      * @param timeout of that request
      * @return completes when {@link #current} has answered
      */
-    CompletableFuture<Void> doubt(Client client, Duration timeout) {
-        List<Client> toProbe = new ArrayList<>();
+    CompletableFuture<Void> doubt(EtcdClient client, Duration timeout) {
+        List<EtcdClient> toProbe = new ArrayList<>();
         CompletableFuture<Void> result;
         synchronized (this) {
             if (isClosed || client != current) {
@@ -144,17 +143,17 @@ final class Members implements AutoCloseable {
         return Durations.max(FIRST_PAUSE, Durations.min(pause, nextRound.left()));
     }
 
-    private void addCurrent(List<Client> toProbe) {
+    private void addCurrent(List<EtcdClient> toProbe) {
         if (!isCurrentProbed) {
             isCurrentProbed = true;
             toProbe.add(current);
         }
     }
 
-    private void addCandidates(List<Client> toProbe) {
+    private void addCandidates(List<EtcdClient> toProbe) {
         for (String target : targets) {
             if (!candidates.containsKey(target)) {
-                Client candidate = opener.apply(target);
+                EtcdClient candidate = opener.apply(target);
                 candidates.put(target, candidate);
                 toProbe.add(candidate);
             }
@@ -162,7 +161,7 @@ final class Members implements AutoCloseable {
     }
 
     /** A refusal such as a wrong password is an answer: the request that is repeated reports it. */
-    private void probe(Client client, Duration timeout) {
+    private void probe(EtcdClient client, Duration timeout) {
         CompletableFuture<?> unused = probe.apply(client, timeout).whenComplete((answer, failure) -> {
             boolean isFirst = probeEnded(client);
             if (failure == null || !EtcdErrors.mayPass(failure)) {
@@ -179,7 +178,7 @@ final class Members implements AutoCloseable {
     }
 
     /** Returns whether the others have not been asked yet. Then their first round is due now. */
-    private synchronized boolean probeEnded(Client client) {
+    private synchronized boolean probeEnded(EtcdClient client) {
         if (client != current) {
             return false;
         }
@@ -191,7 +190,7 @@ final class Members implements AutoCloseable {
         return true;
     }
 
-    private void drop(Client candidate) {
+    private void drop(EtcdClient candidate) {
         synchronized (this) {
             if (!candidates.values().remove(candidate)) {
                 return;
@@ -200,8 +199,8 @@ final class Members implements AutoCloseable {
         candidate.close();
     }
 
-    private void choose(Client winner) {
-        List<Client> losers;
+    private void choose(EtcdClient winner) {
+        List<EtcdClient> losers;
         synchronized (this) {
             if (isClosed || (winner != current && !candidates.values().remove(winner))) {
                 return;
@@ -217,14 +216,14 @@ final class Members implements AutoCloseable {
             answering.complete(null);
         }
         if (!losers.isEmpty()) { // why another thread: this may be a callback of one of them
-            DaemonThreads.start("leasehold-etcd-close", () -> losers.forEach(Client::close));
+            DaemonThreads.start("leasehold-etcd-close", () -> losers.forEach(EtcdClient::close));
         }
     }
 
     /** Ends every connection. Repeatable. */
     @Override
     public void close() {
-        List<Client> all;
+        List<EtcdClient> all;
         synchronized (this) {
             isClosed = true;
             all = new ArrayList<>(candidates.values());
@@ -232,6 +231,6 @@ final class Members implements AutoCloseable {
             candidates.clear();
             answering.complete(null);
         }
-        all.forEach(Client::close);
+        all.forEach(EtcdClient::close);
     }
 }

@@ -1,10 +1,7 @@
 package io.leasehold.etcd;
 
 import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
-import io.etcd.jetcd.Watch.Watcher;
-import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
 import io.leasehold.LeaseScheduler;
@@ -24,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches of single keys, each a stream that its server ends when it has no leader. When a stream ends, for whatever reason, jetcd's
- * own repetition is stopped and the key is watched again after a pause that grows to {@link #LONGEST_PAUSE}: from the revision that
+ * Watches of single keys, each a stream that its server ends when it has no leader. When a stream ends, for whatever reason, the
+ * stream is closed, which stops jetcd's own repetition, and the key is watched again after a pause that grows to {@link #LONGEST_PAUSE}: from the revision that
  * follows the last one seen, or from now if that was compacted or the server has gone back behind it. Each time a stream is live
  * it tells so, as a change may have been missed. Hints come on gRPC's threads.
  */
@@ -80,7 +77,7 @@ final class Watches implements AutoCloseable {
         /** The number of the present stream. What an earlier one still tells is ignored. */
         private int present;
 
-        private @Nullable Watcher watcher;
+        private @Nullable Watch watcher;
         private LeaseScheduler.Timer timer = () -> {};
         private Duration pause = FIRST_PAUSE;
         private long nextRevision;
@@ -102,24 +99,18 @@ final class Watches implements AutoCloseable {
                 stream = ++present;
                 from = nextRevision;
             }
-            Client client = connection.client();
-            WatchOption option = WatchOption.builder()
-                    .withRevision(from)
-                    .withCreateNotify(true)
-                    .withRequireLeader(true)
-                    .build();
+            EtcdClient client = connection.client();
             Consumer<Throwable> onError = failure -> {
                 LOG.debug("a watch of etcd ended", failure);
                 connection.streamFailed(client, failure);
                 ended(stream, EtcdErrors.isCompacted(failure));
             };
             try {
-                Watcher opened = client.getWatchClient()
-                        .watch(
-                                path,
-                                option,
-                                io.etcd.jetcd.Watch.listener(
-                                        response -> told(stream, from, response), onError, () -> ended(stream, false)));
+                Watch opened = client.watch(
+                        path,
+                        from,
+                        io.etcd.jetcd.Watch.listener(
+                                response -> told(stream, from, response), onError, () -> ended(stream, false)));
                 synchronized (this) {
                     if (!isClosed && stream == present) {
                         watcher = opened;
@@ -162,9 +153,9 @@ final class Watches implements AutoCloseable {
             }
         }
 
-        /** The server ended the stream, or jetcd did. If what follows the last revision is lost, the next stream begins with now. */
+        /** The server ended the stream, or the client did. If what follows the last revision is lost, the next stream begins with now. */
         private void ended(int stream, boolean isRevisionLost) {
-            Watcher ending;
+            Watch ending;
             synchronized (this) {
                 if (isClosed || stream != present) {
                     return;
@@ -186,7 +177,7 @@ final class Watches implements AutoCloseable {
 
         @Override
         public void close() {
-            Watcher ending;
+            Watch ending;
             synchronized (this) {
                 isClosed = true;
                 timer.cancel();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.Client;
+import io.etcd.jetcd.options.GetOption;
 import io.leasehold.Capability;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
@@ -63,7 +63,7 @@ class EtcdConnectionTest {
     private final List<String> targets =
             List.of("ip:///127.0.0.1:" + proxy.address().getPort());
     private final EtcdConnection connection =
-            EtcdConnection.to(Client.builder().interceptor(log), targets, namespace, LeaseClock.system());
+            EtcdConnection.to(GrpcClient.Options.PLAIN.with(log), targets, namespace, LeaseClock.system());
     private final EtcdRecordStore store = new EtcdRecordStore(
             connection,
             namespace,
@@ -98,7 +98,7 @@ class EtcdConnectionTest {
     @Test
     void aConnectionThatWasForgottenWhileItWasIdleIsReplacedBeforeARequestDependsOnIt() throws Exception {
         LaterClock clock = new LaterClock();
-        try (EtcdConnection idle = EtcdConnection.to(Client.builder(), targets, namespace, clock)) {
+        try (EtcdConnection idle = EtcdConnection.to(GrpcClient.Options.PLAIN, targets, namespace, clock)) {
             assertThat(read(idle)).isZero();
             clock.later = Duration.ofMinutes(5);
             proxy.hold(Direction.TO_SERVER, message -> true);
@@ -108,7 +108,9 @@ class EtcdConnectionTest {
 
     private static long read(EtcdConnection connection) throws Exception {
         return connection
-                .write(client -> client.getKVClient().get(ByteSequence.from(new byte[] {1})), SHORTER_THAN_KEEPALIVE)
+                .write(
+                        client -> client.get(ByteSequence.from(new byte[] {1}), GetOption.DEFAULT),
+                        SHORTER_THAN_KEEPALIVE)
                 .getCount();
     }
 

@@ -30,7 +30,7 @@ class EtcdRepetitionTest {
         client.close();
     }
 
-    private Function<Client, CompletableFuture<Integer>> failing(int times, Status.Code code, String text) {
+    private Function<EtcdClient, CompletableFuture<Integer>> failing(int times, Status.Code code, String text) {
         return to -> sent.incrementAndGet() <= times
                 ? CompletableFuture.failedFuture(
                         code.toStatus().withDescription(text).asRuntimeException())
@@ -66,6 +66,18 @@ class EtcdRepetitionTest {
     void whatDoesNotPassIsReportedAtOnce(Status.Code code, String text) {
         assertThatThrownBy(() -> connection.write(failing(1, code, text), TIMEOUT))
                 .hasMessageContaining(text);
+        assertThat(sent).hasValue(1);
+    }
+
+    @Test
+    void aLinkageErrorOnAThreadOfTheDriverIsReportedAtOnce() {
+        LinkageError clash = new NoSuchMethodError("io.netty.buffer.ByteBuf.absent()");
+        Function<EtcdClient, CompletableFuture<Integer>> request = to -> {
+            sent.incrementAndGet();
+            return CompletableFuture.failedFuture(
+                    Status.UNAVAILABLE.withCause(clash).asRuntimeException());
+        };
+        assertThatThrownBy(() -> connection.read(request, TIMEOUT)).hasRootCause(clash);
         assertThat(sent).hasValue(1);
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.ProviderSettings;
 import io.leasehold.etcd.EtcdProviderFactory.Settings;
-import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +27,12 @@ class EtcdSettingsTest {
     void credentialsGoToTheDriverAndNowhereElse() {
         Settings settings = settings("etcd://us%3Aer:s%40cret@a");
         assertThat(settings.toString()).doesNotContain("cret");
-        assertThat(settings("etcd://user:s%40cret@a").client().password().toString(StandardCharsets.UTF_8))
+        assertThat(settings.client().toString()).doesNotContain("cret");
+        assertThat(settings("etcd://user:s%40cret@a")
+                        .client()
+                        .login()
+                        .orElseThrow()
+                        .password())
                 .isEqualTo("s@cret");
     }
 

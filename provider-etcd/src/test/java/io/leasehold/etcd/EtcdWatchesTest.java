@@ -42,7 +42,7 @@ class EtcdWatchesTest {
     private final FaultProxy proxy = FaultProxy.to(node.address());
     private final LeaseScheduler scheduler = LeaseClock.system().newScheduler("test-timer");
     private final EtcdConnection connection = EtcdConnection.to(
-            Client.builder(),
+            GrpcClient.Options.PLAIN,
             List.of("ip:///127.0.0.1:" + proxy.address().getPort()),
             new Namespace("test"),
             LeaseClock.system());
