@@ -90,8 +90,10 @@
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <lettuce.version>7.7.0.RELEASE</lettuce.version>
+    <!-- Lettuce 6 runs on Netty 4.1 and 4.2, Lettuce 7 only on 4.2. The provider works with both, so an application may choose 7. -->
+    <lettuce.version>6.8.2.RELEASE</lettuce.version>
     <redisson.version>3.52.0</redisson.version>
+    <!-- That of the command and of the etcd provider. Other providers leave Netty to their drivers: docs/operate/class-paths.md says why. -->
     <netty.version>4.2.18.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.13</postgresql.version>

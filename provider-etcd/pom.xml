@@ -12,7 +12,7 @@
   <artifactId>leasehold-provider-etcd</artifactId>
 
   <name>Leasehold etcd provider</name>
-  <description>Leases in etcd, over jetcd.</description>
+  <description>Leases in etcd, over gRPC or an application's jetcd client.</description>
 
   <properties>
     <module.name>io.leasehold.etcd</module.name>
@@ -39,7 +39,38 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Netty's version is ours, for users as well: each driver asks for another one. These two bring the parts that the driver needs. -->
+    <!--
+      jetcd alone would bring a mix of Netty 4.1 (for gRPC) and 4.2 (for Vert.x). An application's own jetcd client needs 4.2. Each part is named, because
+      Maven takes the nearest one: a part that is left out would come from the AWS SDK or another library, in 4.1.
+    -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-buffer</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-resolver</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-http</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http2</artifactId>

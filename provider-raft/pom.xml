@@ -27,25 +27,12 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-raft-protocol</artifactId>
     </dependency>
+    <!-- It brings Netty. If we declared a part of Netty here, that would displace the same part of an application's Netty, and leave the rest. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <!-- These versions are ours, for users as well: gRPC asks for others. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-codec-http2</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler-proxy</artifactId>
-    </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>

@@ -18,6 +18,8 @@
     <module.name>io.leasehold.redis</module.name>
     <brings>io.lettuce</brings>
     <test.parallel>true</test.parallel>
+    <!-- That of Lettuce, so that the tests run with what applications get. -->
+    <netty.version>4.1.125.Final</netty.version>
   </properties>
 
   <dependencies>
@@ -29,24 +31,10 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-record-store</artifactId>
     </dependency>
+    <!-- It brings Netty. If we declared a part of Netty here, that would displace the same part of an application's Netty, and leave the rest. -->
     <dependency>
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <!-- Netty's version is ours, for users as well: each driver asks for another one. These two bring the parts that the driver needs. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-resolver-dns</artifactId>
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>

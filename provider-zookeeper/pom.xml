@@ -18,6 +18,8 @@
     <module.name>io.leasehold.zookeeper</module.name>
     <brings>org.apache.*</brings>
     <test.parallel>true</test.parallel>
+    <!-- That of ZooKeeper, so that the tests run with what applications get. -->
+    <netty.version>4.1.130.Final</netty.version>
   </properties>
 
   <dependencies>
@@ -45,20 +47,27 @@
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
       <exclusions>
+        <!-- Native libraries of OpenSSL for all systems, and of epoll. TLS works without them. -->
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-tcnative-boringssl-static</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-transport-native-epoll</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- ZooKeeper's client for TLS asks it whether epoll is there. Its dependencies would displace parts of an application's Netty. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-classes-epoll</artifactId>
+      <exclusions>
         <exclusion>
           <groupId>io.netty</groupId>
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <!-- For TLS. ZooKeeper asks for more: native libraries of OpenSSL for all systems, and of epoll. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
     <!-- Only for javac, which reads the annotations of ZooKeeper's classes. -->
     <dependency>

@@ -22,13 +22,9 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.Delay;
 import io.lettuce.core.resource.NettyCustomizer;
-import io.lettuce.core.resource.Transports;
 import io.netty.channel.Channel;
-import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.resolver.AddressResolverGroup;
-import io.netty.resolver.dns.DnsAddressResolverGroup;
-import io.netty.resolver.dns.DnsNameResolverBuilder;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.internal.InternalThreadLocalMap;
 import java.net.InetSocketAddress;
@@ -251,16 +247,13 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
     /** On a client of our own, which ends with the provider. */
     Servers servers(ProviderSettings given, Optional<Tls> tls, ProviderContext context) {
         List<RedisURI> addresses = addresses(given, tls.isPresent()); // first: wrong settings open nothing
-        // the driver's own group never closes the sockets through which it asks for addresses
-        AddressResolverGroup<InetSocketAddress> names = new DnsAddressResolverGroup(new DnsNameResolverBuilder()
-                .datagramChannelType(Transports.datagramChannelClass())
-                .socketChannelType(Transports.socketChannelClass().asSubclass(SocketChannel.class)));
+        Optional<AddressResolverGroup<InetSocketAddress>> names = HostNames.newResolver();
         ClientResources.Builder configured = ClientResources.builder()
-                .addressResolverGroup(names)
                 .ioThreadPoolSize(THREADS)
                 .computationThreadPoolSize(THREADS)
                 .reconnectDelay(() ->
                         Delay.equalJitter(Duration.ofMillis(5), Duration.ofMillis(500), 10, TimeUnit.MILLISECONDS));
+        names.ifPresent(configured::addressResolverGroup);
         tls.ifPresent(own -> configured.nettyCustomizer(new NettyCustomizer() {
             @Override
             public void afterChannelInitialized(Channel channel) {
@@ -269,7 +262,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
         }));
         ClientResources resources = configured.build();
         Consumer<AbstractRedisClient> end = client -> {
-            names.close();
+            names.ifPresent(AddressResolverGroup::close);
             client.shutdown(Duration.ZERO, Servers.END);
             resources
                     .shutdown(0, Servers.END.toMillis(), TimeUnit.MILLISECONDS)
