@@ -16,6 +16,7 @@ step_consumers() {
   for bom in spring-boot-3 spring-boot-4; do
     consumer tests/consumers/application -P "$bom" || status=$?
   done
+  consumer tests/consumers/application -P class-paths -pl class-paths || status=$?
   for version in 3.5.16 4.2.0; do
     consumer tests/consumers/spring-boot "-Dspring-boot.version=$version" || status=$?
   done
@@ -28,11 +29,11 @@ consumer() {
     -Djunit.jupiter.execution.timeout.default=10m -Dsurefire.timeout=3600 "${@:2}" verify
 }
 
-# Compares the jars of applications without a BOM with those of our own tests.
+# Compares the jars of applications without a BOM with those of our own tests. Netty is each driver's choice, and ClassPathsTest tries the mixes.
 same_versions() {
   local others
   jars cli/target/quick/classpath >target/tested-jars || return
-  others=$(jars tests/consumers/application/*/target/plain/classpath | grep -v '^leasehold-' | grep -vxFf target/tested-jars || true)
+  others=$(jars tests/consumers/application/*/target/plain/classpath | grep -vE '^(leasehold|netty)-' | grep -vxFf target/tested-jars || true)
   if [ -n "$others" ]; then
     printf '[ERROR] verify: users get versions that none of our tests ran with:\n%s\n' "$others"
     return 1

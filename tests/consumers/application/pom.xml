@@ -59,6 +59,13 @@
   </dependencies>
 
   <profiles>
+    <!-- With -pl class-paths: applications with several providers, other libraries and other BOMs. -->
+    <profile>
+      <id>class-paths</id>
+      <modules>
+        <module>class-paths</module>
+      </modules>
+    </profile>
     <profile>
       <id>leasehold-bom</id>
       <properties>
