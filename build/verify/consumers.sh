@@ -3,7 +3,7 @@
 
 step_consumers() {
   local bom version status=0
-  rm -rf tests/consumers/*/target tests/consumers/*/*/target examples/third-party-provider/target target/repository
+  rm -rf tests/consumers/*/target tests/consumers/*/*/target examples/{third-party-provider,quarkus,micronaut}/target target/repository
   fetch_java_servers
   maven -B -q -ntp -Dquick deploy -Dmaven.install.skip=true "-DaltDeploymentRepository=checkout::file://${root:?}/target/repository"
   link_repository target/repository-of-consumers
@@ -20,6 +20,9 @@ step_consumers() {
   for version in 3.5.16 4.2.0; do
     consumer tests/consumers/spring-boot "-Dspring-boot.version=$version" || status=$?
   done
+  consumer examples/quarkus || status=$?
+  consumer examples/micronaut || status=$?
+  consumer tests/consumers/scheduled-jobs || status=$?
   return "$status"
 }
 
