@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Collects what a client is made of, and opens it. If something fails, nothing is left open (rule 12.3). */
+/** Collects what a client is made of, and opens it. If something fails, nothing is left open. */
 public final class EngineBuilder implements LeaseClient.Builder {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);

@@ -58,7 +58,7 @@ public interface WriteLeaseProviderFactory {
     Set<Capability> capabilities();
 
     /**
-     * Connects to a back end. If it throws, nothing is left open (rule 12.3).
+     * Connects to a back end. If it throws, nothing is left open.
      *
      * @param settings checked against {@link #settings()}
      * @param context the clock and the scheduler to use, and where to report
