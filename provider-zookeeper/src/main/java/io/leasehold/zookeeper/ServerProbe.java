@@ -5,6 +5,7 @@ import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,13 +59,22 @@ final class ServerProbe {
         try (Socket plain = new Socket()) {
             plain.connect(new InetSocketAddress(server.getHostString(), server.getPort()), millis);
             plain.setSoTimeout(millis);
-            Socket socket = configuration.getBoolean(ZKClientConfig.SECURE_CLIENT)
-                    ? encrypt(plain, server, configuration)
-                    : plain;
-            socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
-            return meaningOf(new String(socket.getInputStream().readNBytes(LONGEST_ANSWER), StandardCharsets.US_ASCII));
+            return meaningOf(answerOf(plain, server, configuration));
         } catch (IOException | SSLContextException e) {
             return "fails with " + e;
+        }
+    }
+
+    /** Empty if the server closes the connection. */
+    private static String answerOf(Socket plain, InetSocketAddress server, ZKClientConfig configuration)
+            throws IOException, SSLContextException {
+        Socket socket =
+                configuration.getBoolean(ZKClientConfig.SECURE_CLIENT) ? encrypt(plain, server, configuration) : plain;
+        try {
+            socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readNBytes(LONGEST_ANSWER), StandardCharsets.US_ASCII);
+        } catch (SocketException e) {
+            return ""; // a server that refuses our certificate may close before we have read why
         }
     }
 
