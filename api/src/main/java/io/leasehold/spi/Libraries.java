@@ -131,7 +131,8 @@ record Libraries(List<ClassLoader> loaders) {
                     + " an etcd:// URI, which needs no Vert.x";
         }
         if (error instanceof NoClassDefFoundError && Libraries.class.getModule().isNamed()) {
-            return "put the provider and its driver on the class path instead of the module path";
+            return "put the provider and its driver on the class path instead of the module path, and start Java with"
+                    + " --add-modules ALL-DEFAULT";
         }
         return named.filter(library -> !library.bom.isEmpty())
                 .map(library -> "import " + library.bom + " in the newest version that a dependency asks for")

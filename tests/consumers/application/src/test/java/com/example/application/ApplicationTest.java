@@ -12,6 +12,7 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -68,8 +69,12 @@ class ApplicationTest extends LeaseProviderTck {
 
     private static String runModule(String modulePath, String classPath) throws Exception {
         String second = PROVIDER.equals("local") ? "local:application" : uri;
-        return Programs.java(
-                directory, List.of("-p", modulePath, "-cp", classPath, "-m", "com.example.modular/com.example.modular.Main", uri, second));
+        List<String> arguments = new ArrayList<>(List.of("-p", modulePath));
+        if (!classPath.isEmpty()) { // jars on the class path cannot ask for the modules of the JDK
+            arguments.addAll(List.of("-cp", classPath, "--add-modules", "ALL-DEFAULT"));
+        }
+        arguments.addAll(List.of("-m", "com.example.modular/com.example.modular.Main", uri, second));
+        return Programs.java(directory, arguments);
     }
 
     @AfterAll
