@@ -132,7 +132,9 @@ class StoredDataTest {
                     .map(LeaseRecord::key)
                     .containsAll(keys);
             for (Map.Entry<String, FencingToken> key : last.entrySet()) {
-                assertThat(use(target, key.getKey())).as(key.getKey()).isGreaterThan(key.getValue());
+                try (Lease withoutTerm = target.acquire(key.getKey(), Sample.TIMEOUT)) {
+                    assertThat(withoutTerm.token()).as(key.getKey()).isGreaterThan(key.getValue());
+                }
             }
         }
     }
