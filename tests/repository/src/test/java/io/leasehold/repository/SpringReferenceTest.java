@@ -10,7 +10,7 @@ import java.util.regex.MatchResult;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The reference names all of Spring's annotations, properties and events. Spring is not on this class path, so the test reads sources. */
+/** The reference names all of Spring's annotations, properties and events. The test reads their sources. */
 class SpringReferenceTest {
 
     private static final String PAGE = "reference/spring.md";
