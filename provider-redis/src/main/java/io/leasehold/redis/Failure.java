@@ -52,7 +52,7 @@ final class Failure extends Exception {
 
     private static final String A_STRING = "a string. If it is a hash of an earlier build of Leasehold, migrate:"
             + " save that build's 'leasehold list --json' to FILE, and run 'leasehold import FILE --term N' on a new"
-            + " namespace (docs/compatibility.md)";
+            + " namespace (docs/operate/upgrade.md)";
 
     private final Throwable reason;
 

@@ -40,7 +40,7 @@ record Identity(String group, String member, String disk, boolean isComplete, lo
             throw new IllegalStateException("directory " + file.getParent() + " has the format of an earlier build of"
                     + " Leasehold, and was left as it is. Do not delete it: tokens would start again. To migrate, run the"
                     + " group with that build, save its 'leasehold list --json' to FILE, and run 'leasehold import FILE"
-                    + " --term N' on a new group (docs/compatibility.md)");
+                    + " --term N' on a new group (docs/operate/upgrade.md)");
         }
         if (!values.keySet().equals(WITHOUT_CHECKSUM)) {
             values = CheckedFile.read(file);
