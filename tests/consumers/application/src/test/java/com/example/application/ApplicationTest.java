@@ -61,7 +61,7 @@ class ApplicationTest extends LeaseProviderTck {
 
         assertThat(runModule(application + File.pathSeparator + jars.get(true), jars.get(false)))
                 .containsSubsequence("holds a lease of module io.leasehold", "holds a lease of module io.leasehold");
-        if (PROVIDER.matches("dynamodb|s3|raft")) { // with etcd and ZooKeeper, Java itself refuses to start
+        if (PROVIDER.matches("dynamodb|s3")) { // with etcd, ZooKeeper and a Raft member, Java itself refuses to start
             assertThat(runModule(application + File.pathSeparator + all, ""))
                     .contains("IllegalArgumentException", "on the class path instead of the module path");
         }
