@@ -13,6 +13,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
+import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
@@ -84,6 +85,11 @@ final class ProviderConnection implements AutoCloseable {
                 connect();
                 LOG.info("connected to {}", builder.backEnd);
             } catch (RuntimeException | Error e) {
+                if (LinkageErrors.isCauseOf(e)) {
+                    LOG.error("cannot connect to {}, and gives up: {}", builder.backEnd, e.getMessage());
+                    connectFailure = e;
+                    return;
+                }
                 if (!isClosed && !e.toString().equals(connectFailure.toString())) {
                     LOG.warn(
                             "cannot connect to {}; trying again every {}: {}",
@@ -110,6 +116,7 @@ final class ProviderConnection implements AutoCloseable {
     private WriteLeaseProvider connected() {
         WriteLeaseProvider opened = provider;
         if (opened == null) {
+            LinkageErrors.throwIfCauseOf(connectFailure);
             throw new LeaseUnavailableException(
                     "not connected to " + builder.backEnd + " yet: " + connectFailure.getMessage(), connectFailure);
         }
@@ -178,11 +185,13 @@ final class ProviderConnection implements AutoCloseable {
             }
             return result;
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
+            LinkageErrors.throwIfCauseOf(e);
             noAnswer(e);
             throw e;
         } catch (LeaseException | IllegalArgumentException e) {
             throw e;
         } catch (RuntimeException | Error e) {
+            LinkageErrors.throwIfCauseOf(e);
             throw new LeaseOutcomeUnknownException(operation + " failed in a way that tells no outcome: " + e, e);
         }
     }

@@ -164,7 +164,7 @@ final class Releaser {
         boolean interrupted = Thread.interrupted();
         try {
             release(lease);
-        } catch (LeaseException e) {
+        } catch (LeaseException | IllegalArgumentException e) { // the second if the driver's libraries clash
             LOG.warn(
                     "the release of {} was not confirmed; the key frees when its ttl has passed: {}",
                     lease.fence,
@@ -298,7 +298,7 @@ final class Releaser {
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             LOG.debug("the release of '{}' is tried again: {}", release.request.key(), e.toString());
             retryLater(release);
-        } catch (LeaseException e) {
+        } catch (LeaseException | IllegalArgumentException e) {
             pending.remove(release.request.leaseId());
             LOG.warn("the release of '{}' is given up", release.request.key(), e);
         } catch (InterruptedException e) {

@@ -3,11 +3,11 @@ package io.leasehold.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.LeaseSpec;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseFencedException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
