@@ -4,7 +4,6 @@ import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
-import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -39,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A run counts as done when it begins. If it fails, or its instance dies, nobody repeats it. The clocks of the instances may differ by a minute.
  * Each run keeps its key for at least half a second, and for up to ten seconds if the next run is known to be far enough away. An instance that is
- * paused for longer than that in the middle of its call can repeat a run.
+ * paused for longer in the middle of its call can repeat the very first run of a key, or the first after a failover of the store, but no other.
  *
  * <p>The calls block for their requests, and fail as {@link LeaseClient#tryAcquire(LeaseSpec)} does. They {@linkplain LeaseSpec#waitOutDeadHolder
  * wait out a dead holder}. Immutable and thread-safe.
@@ -98,6 +97,15 @@ public final class ScheduledJob {
     }
 
     /**
+     * As {@link #tryAcquire(Instant)}, for a scheduler that also tells when the job is due again.
+     *
+     * @param nextTime limits how long the run keeps its key, and how long it waits for another job; null if it is not known
+     */
+    public Optional<Lease> tryAcquire(Instant scheduledTime, @Nullable Instant nextTime) throws InterruptedException {
+        return tryAcquire(new ScheduledRun(scheduledTime, Optional.ofNullable(nextTime)));
+    }
+
+    /**
      * As {@link #tryAcquire(Instant)}, for a scheduler that does not tell the scheduled time. Time is divided into periods, counted from 1970 in
      * UTC, and the first call in each gets the lease. A call in the last second of a period, or in the last tenth of a short one, belongs to the
      * next, because schedulers can fire slightly early.
@@ -125,9 +133,8 @@ public final class ScheduledJob {
     }
 
     /**
-     * As {@link #tryAcquire(Instant)}, but tells a run that is done from one that nobody can do.
+     * As {@link #tryAcquire(Instant, Instant)}, but tells a run that is done from one that nobody can do.
      *
-     * @param nextTime when the job is due again, if that is known. It limits how long the run keeps its key, and how long it waits for another job
      * @return empty if another instance has begun this run
      * @throws LeaseHeldByOtherException if the previous run or somebody else holds the key, so that this run is left out
      */
@@ -140,7 +147,8 @@ public final class ScheduledJob {
      * other users of the key would overwrite the note and be kept out by the hold.
      */
     private Optional<Lease> acquire(ScheduledRun run) throws InterruptedException {
-        Map<String, String> last = attributesOf(spec.key());
+        RunNote note = RunNote.read(client, spec.key());
+        Map<String, String> last = note.attributes();
         boolean isDone = run.isNotedIn(last, clock.get());
         if (isDone && !last.containsKey(JOB)) {
             return Optional.empty();
@@ -149,12 +157,12 @@ public final class ScheduledJob {
         } else if (sharesKey) {
             return claim(run) ? Optional.of(acquireAmongJobs(run)) : Optional.empty();
         }
-        return isDone && job.equals(last.get(JOB)) ? Optional.empty() : acquireAlone(run);
+        return isDone && job.equals(last.get(JOB)) ? Optional.empty() : acquireAlone(run, note);
     }
 
-    private Optional<Lease> acquireAlone(ScheduledRun run) throws InterruptedException {
+    private Optional<Lease> acquireAlone(ScheduledRun run, RunNote note) throws InterruptedException {
         try {
-            return Optional.of(client.acquire(noting(run, spec), Duration.ZERO));
+            return acquireNoting(run, spec, note);
         } catch (LeaseHeldByOtherException e) {
             if (run.isNotedIn(e.record().attributes(), clock.get())) {
                 return Optional.empty();
@@ -166,7 +174,8 @@ public final class ScheduledJob {
     /** Whether this instance does the run. */
     private boolean claim(ScheduledRun run) throws InterruptedException {
         String key = keyOfRuns();
-        Map<String, String> last = attributesOf(key);
+        RunNote note = RunNote.read(client, key);
+        Map<String, String> last = note.attributes();
         if (!run.isNotedIn(last, clock.get())) {
             LeaseSpec claim = LeaseSpec.of(key)
                     .ttl(spec.ttl())
@@ -174,8 +183,9 @@ public final class ScheduledJob {
                     .waitOutDeadHolder()
                     .attributes(instance == null ? Map.of() : Map.of(INSTANCE, instance));
             try {
-                client.acquire(noting(run, claim), Duration.ZERO).close();
-                return true;
+                Optional<Lease> claimed = acquireNoting(run, claim, note);
+                claimed.ifPresent(Lease::close);
+                return claimed.isPresent();
             } catch (LeaseHeldByOtherException e) {
                 last = e.record().attributes();
                 if (!run.isNotedIn(last, clock.get())) {
@@ -227,13 +237,18 @@ public final class ScheduledJob {
         return with(Map.of(ScheduledRun.TIME, run.time().toString()), spec());
     }
 
-    private LeaseSpec noting(ScheduledRun run, LeaseSpec plain) {
-        return with(Map.of(ScheduledRun.TIME, run.time().toString()), plain)
+    /** Empty if this call was so slow that another instance has had the key since the note was read. */
+    private Optional<Lease> acquireNoting(ScheduledRun run, LeaseSpec plain, RunNote note) throws InterruptedException {
+        LeaseSpec noting = with(Map.of(ScheduledRun.TIME, run.time().toString()), plain)
                 .minimumHold(Durations.max(plain.minimumHold(), run.hold(clock.get())));
-    }
-
-    private Map<String, String> attributesOf(String key) throws InterruptedException {
-        return client.inspect(key).map(LeaseRecord::attributes).orElse(Map.of());
+        Lease lease = client.acquire(noting, Duration.ZERO);
+        if (!note.wasOvertakenBefore(lease, client.clock().nanoTime())) {
+            return Optional.of(lease);
+        }
+        try (lease) {
+            lease.holdAtLeastFor(Duration.ZERO); // the next run may be due already
+            return Optional.empty();
+        }
     }
 
     private static LeaseSpec with(Map<String, String> more, LeaseSpec spec) {

@@ -22,7 +22,7 @@ record ScheduledRun(Instant time, Optional<Instant> next) {
     private static final Duration LARGEST_DIFFERENCE = Duration.ofMinutes(1);
 
     /** Both cover what can happen between the read of the note and the grant. */
-    private static final Duration SHORTEST_HOLD = Duration.ofMillis(500);
+    static final Duration SHORTEST_HOLD = Duration.ofMillis(500);
 
     private static final Duration LONGEST_HOLD = Duration.ofSeconds(10);
 

@@ -27,7 +27,8 @@ class ReportJob {
     @Scheduled(cron = "0/5 * * * * ?")
     void report(ScheduledExecution execution) throws InterruptedException {
         Instant scheduledTime = execution.getScheduledFireTime();
-        Optional<Lease> run = job.tryAcquire(scheduledTime);
+        Instant nextTime = execution.getTrigger().getNextFireTime();
+        Optional<Lease> run = job.tryAcquire(scheduledTime, nextTime);
         if (run.isPresent()) {
             try (Lease lease = run.get()) {
                 System.out.println("report of " + scheduledTime + " with token " + lease.token());

@@ -3,6 +3,7 @@ package io.leasehold.recipe;
 import static io.leasehold.recipe.RecipeBench.SPEC;
 import static io.leasehold.recipe.RecipeBench.TTL;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.Capability;
@@ -11,6 +12,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
+import io.leasehold.testing.FlakyProvider.Verb;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -75,6 +77,28 @@ class ScheduledJobTest {
                     .as("the same instance")
                     .isFalse();
             bench.clock.advance(HOUR);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void anInstanceThatIsPausedBetweenItsReadAndItsAcquireDoesOnlyARunThatNobodyElseDid(
+            Function<LeaseClient, ScheduledJob> job) throws Exception {
+        assertThat(runs(job.apply(a).tryAcquire(now()))).isTrue();
+        for (boolean isOvertaken : List.of(true, false)) {
+            bench.clock.advance(HOUR);
+            Instant time = now();
+            bench.provider.before(Verb.ACQUIRE, () -> {
+                if (isOvertaken) {
+                    assertThatCode(() ->
+                                    job.apply(a).tryAcquire(time).orElseThrow().close())
+                            .doesNotThrowAnyException();
+                }
+                bench.clock.advance(Duration.ofSeconds(2));
+            });
+
+            assertThat(runs(job.apply(b).tryAcquire(time))).isEqualTo(!isOvertaken);
+            assertThat(runs(job.apply(a).tryAcquire(time))).isFalse();
         }
     }
 

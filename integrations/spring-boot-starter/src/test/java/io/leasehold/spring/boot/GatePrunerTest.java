@@ -54,6 +54,13 @@ class GatePrunerTest {
         return source;
     }
 
+    private boolean hasFloor() {
+        String table = "SELECT 1 FROM information_schema.tables WHERE table_name = 'LEASEHOLD_GATE_FLOORS'";
+        return !database.queryForList(table).isEmpty()
+                && !database.queryForList("SELECT 1 FROM leasehold_gate_floors WHERE floors <> ''")
+                        .isEmpty();
+    }
+
     private List<String> keysOfGate() {
         return database.queryForList("SELECT lease_key FROM leasehold_gate", String.class);
     }
@@ -73,6 +80,7 @@ class GatePrunerTest {
         application
                 .withPropertyValues(property, "leasehold.gate-prune-interval=1s")
                 .run(context -> {
+                    await().atMost(Duration.ofMinutes(1)).until(this::hasFloor); // before that, H2 replaces the table
                     await().atMost(Duration.ofMinutes(1))
                             .untilAsserted(() -> assertThat(keysOfGate()).containsExactly("invoice/1"));
 
