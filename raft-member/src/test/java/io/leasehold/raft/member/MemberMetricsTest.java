@@ -152,8 +152,9 @@ class MemberMetricsTest {
         String page = page();
         assertThat(promtool(page, "check", "metrics")).isEmpty();
 
+        // The interval is also the timeout, and on a busy machine a scrape takes more than half a second.
         Files.writeString(directory.resolve("prometheus.yml"), """
-                global: {scrape_interval: 500ms}
+                global: {scrape_interval: 5s}
                 scrape_configs:
                   - job_name: members
                     static_configs: [{targets: ['127.0.0.1:%d', '127.0.0.1:%d']}]
@@ -169,8 +170,12 @@ class MemberMetricsTest {
                                 "--web.listen-address=" + address))
                 .ready(ServerProcess.Readiness.prints("Server is ready to receive web requests"), TIMEOUT)
                 .start()) {
+            String targets = "{__name__=~'up|scrape_duration_seconds|leasehold_raft_leading'}";
             await().atMost(TIMEOUT)
-                    .until(() -> promtool("", "query", "instant", "http://" + address, "sum(leasehold_raft_leading)")
+                    .pollInterval(Duration.ofSeconds(1))
+                    .untilAsserted(() -> assertThat(promtool(
+                                    "", "query", "instant", "http://" + address, "sum(leasehold_raft_leading)"))
+                            .as("with %s", promtool("", "query", "instant", "http://" + address, targets))
                             .startsWith("{} => 1 "));
             List<String> named = Pattern.compile("\\b(leasehold_raft|jvm)_\\w+")
                     .matcher(Files.readString(ALERTS))
