@@ -48,6 +48,7 @@ class SimulationTest {
             Map.entry(Mutant.SWEEP_DELETES_A_RAISED_TERM, 8),
             Map.entry(Mutant.FORGOTTEN_WITH_ITS_RAISED_TERM, 8),
             Map.entry(Mutant.FORGOTTEN_BY_THE_WALL_CLOCK, 9),
+            Map.entry(Mutant.DEAD_WAITERS_KEEP_A_RECORD, 50),
             Map.entry(Mutant.SESSION_DROPS_LIVING_LEASES, 11));
 
     @Test
