@@ -1,7 +1,10 @@
 package io.leasehold;
 
 import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
@@ -145,6 +148,20 @@ public interface LeaseClient extends AutoCloseable {
      * @throws InvalidLeaseRecordException if what is stored cannot be read
      */
     Optional<LeaseRecord> inspect(String key) throws InterruptedException;
+
+    /**
+     * Reads many keys as {@link #inspect} does, with few round trips where the store can do that. Each record is at least as new as everything that
+     * ended before the call, but together they are no snapshot. Fails as {@link #inspect} does; there is no partial answer.
+     *
+     * @return the records by their keys, in the order of the argument. A key that was never used is left out
+     */
+    default Map<String, LeaseRecord> inspectAll(Collection<String> keys) throws InterruptedException {
+        Map<String, LeaseRecord> records = new LinkedHashMap<>();
+        for (String key : keys) {
+            inspect(key).ifPresent(record -> records.put(key, record));
+        }
+        return records;
+    }
 
     /**
      * Follows the published state of a key: for readers that need to know who writes. The listener gets the state now and then

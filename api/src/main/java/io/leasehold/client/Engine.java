@@ -13,8 +13,11 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -166,6 +169,15 @@ final class Engine implements LeaseClient {
     public Optional<LeaseRecord> inspect(String key) throws InterruptedException {
         calls.requireNotClosed();
         return provider.inspect(LeaseSpec.requireKey(key));
+    }
+
+    @Override
+    public Map<String, LeaseRecord> inspectAll(Collection<String> keys) throws InterruptedException {
+        calls.requireNotClosed();
+        Map<String, LeaseRecord> records = new LinkedHashMap<>();
+        provider.inspectAll(keys.stream().map(LeaseSpec::requireKey).distinct().toList())
+                .forEach(record -> records.put(record.key(), record));
+        return records;
     }
 
     @Override

@@ -26,6 +26,7 @@ import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -165,9 +166,20 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
-        String read = "read of '" + key + "'";
+        return read("read of '" + key + "'", () -> connected().inspect(key, timeout));
+    }
+
+    List<LeaseRecord> inspectAll(List<String> keys) throws InterruptedException {
+        return keys.isEmpty()
+                ? List.of()
+                : read(
+                        "read of " + keys.size() + " keys from '" + keys.get(0) + "'",
+                        () -> connected().inspectAll(keys, READ_TIMEOUT));
+    }
+
+    private <R> R read(String read, Request<R> request) throws InterruptedException {
         try {
-            return send(read, () -> connected().inspect(key, timeout));
+            return send(read, request);
         } catch (LeaseOutcomeUnknownException e) {
             throw new LeaseUnavailableException(read + " failed: " + e.getMessage(), e);
         }

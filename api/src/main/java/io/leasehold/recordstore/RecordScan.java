@@ -4,12 +4,15 @@ import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,6 +34,9 @@ import java.util.stream.Stream;
 final class RecordScan {
 
     private static final int KEYS_PER_PAGE = 1_000;
+
+    /** So many are read within one timeout, also from a store that needs a request for each. */
+    private static final int KEYS_PER_INSPECTION = 256;
 
     private final RecordStore store;
     private final Memory memory;
@@ -91,6 +97,31 @@ final class RecordScan {
         } catch (Exception e) {
             throw new LeaseUnavailableException(failure + ": " + e, e);
         }
+    }
+
+    /** Does for many keys what {@link Protocol#inspect} does for one. So a later acquire needs no read, and waits less for a dead holder. */
+    List<LeaseRecord> inspect(List<String> keys, Duration timeout) throws InterruptedException {
+        keys.forEach(LeaseSpec::requireKey);
+        List<LeaseRecord> records = new ArrayList<>();
+        for (int from = 0; from < keys.size(); from += KEYS_PER_INSPECTION) {
+            List<String> page = keys.subList(from, Math.min(keys.size(), from + KEYS_PER_INSPECTION));
+            Set<String> absent = new HashSet<>(page);
+            List<Row> rows = answerOf(
+                    "the records could not be read",
+                    () -> read(page, new Deadline(timeout, memory.clock), unreadable -> {
+                        throw unreadable;
+                    }));
+            for (Row row : rows) {
+                absent.remove(row.record().key());
+                memory.learn(row.record(), row.stored().version());
+                memory.saw(row.stored());
+                if (!Protocol.isUnused(row.record())) {
+                    records.add(row.shown());
+                }
+            }
+            absent.forEach(key -> memory.learn(LeaseRecord.neverUsed(key), Version.ABSENT));
+        }
+        return records;
     }
 
     /** Leaves out the records that have vanished since their keys were listed. */

@@ -429,7 +429,7 @@ public interface RecordStore extends AutoCloseable {
     }
 
     /**
-     * Reads many records. It may return before the answers have come. The default reads one key after the other.
+     * Reads many records, each as new as {@link #read} would show it. It may return before the answers have come. The default reads one key after the other.
      *
      * @param keys distinct keys
      * @param timeout how long the answers may take

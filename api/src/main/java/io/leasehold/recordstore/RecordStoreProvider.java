@@ -21,6 +21,7 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -114,6 +115,12 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         requireOpen();
         return protocol.inspect(key, timeout);
+    }
+
+    @Override
+    public List<LeaseRecord> inspectAll(List<String> keys, Duration timeout) throws InterruptedException {
+        requireOpen();
+        return new RecordScan(store, protocol.memory).inspect(keys, timeout);
     }
 
     @Override

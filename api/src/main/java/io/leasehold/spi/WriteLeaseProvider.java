@@ -18,6 +18,7 @@ import io.leasehold.Watch;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +86,23 @@ public interface WriteLeaseProvider extends LeaseProvider {
      * @throws LeaseUnavailableException if no answer came
      */
     Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException;
+
+    /**
+     * Reads many records, each as {@link #inspect} does. They need not be a snapshot. The default reads one after the other; override it if the back
+     * end can save round trips.
+     *
+     * @param keys distinct keys
+     * @param timeout for each request
+     * @return the records of the keys that were ever used, in the order of the keys
+     * @throws LeaseUnavailableException if an answer did not come
+     */
+    default List<LeaseRecord> inspectAll(List<String> keys, Duration timeout) throws InterruptedException {
+        List<LeaseRecord> records = new ArrayList<>();
+        for (String key : keys) {
+            inspect(key, timeout).ifPresent(records::add);
+        }
+        return records;
+    }
 
     /**
      * Asks to be notified that the record of a key may have changed. A hint, never a grant: it fires once when live and

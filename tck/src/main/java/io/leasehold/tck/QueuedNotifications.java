@@ -9,6 +9,7 @@ import io.leasehold.Watch;
 import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -67,6 +68,11 @@ final class QueuedNotifications implements WriteLeaseProvider {
     @Override
     public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         return provider.inspect(key, timeout);
+    }
+
+    @Override
+    public List<LeaseRecord> inspectAll(List<String> keys, Duration timeout) throws InterruptedException {
+        return provider.inspectAll(keys, timeout);
     }
 
     @Override

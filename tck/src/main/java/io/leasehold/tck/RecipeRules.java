@@ -64,6 +64,31 @@ interface RecipeRules {
         }
     }
 
+    /** As above. The keys in between have no record. */
+    @LeaseRule(id = "16.1")
+    @ShortRun
+    default void r16_1_inspectAllShowsWhatOtherClientsWereAnswered(Kit kit, KitClient writer, KitClient reader)
+            throws InterruptedException {
+        List<String> keys = Stream.of("c", "unused", "a", "b").map(kit::key).toList();
+        assertThat(reader.leases().inspectAll(keys))
+                .as("the records of new keys")
+                .isEmpty();
+        for (int round = 0; round < 6; round++) {
+            String key = keys.get(round % 2 * 2);
+            Lease lease = writer.lease(lasting(kit, key));
+            assertThat(reader.leases().inspectAll(keys).values().stream().flatMap(record -> record.leaseId().stream()))
+                    .as("the leases that inspectAll shows right after another client's grant")
+                    .containsExactly(lease.fence().leaseId());
+            KitClient.release(lease);
+            assertThat(reader.leases().inspectAll(keys).values())
+                    .as("the records right after another client's release")
+                    .noneMatch(LeaseRecord::namesLease);
+        }
+        assertThat(reader.leases().inspectAll(keys).keySet())
+                .as("the keys that were used, in the order of the request")
+                .containsExactly(keys.get(0), keys.get(2));
+    }
+
     /** Groups note their size in such records. */
     @LeaseRule(id = "16.2")
     @Lane.WholeServer

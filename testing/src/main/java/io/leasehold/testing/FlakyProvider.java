@@ -216,6 +216,11 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
     }
 
     @Override
+    public List<LeaseRecord> inspectAll(List<String> keys, Duration timeout) throws InterruptedException {
+        return through(Verb.INSPECT, "many keys", () -> provider.inspectAll(keys, timeout));
+    }
+
+    @Override
     public ProviderTraits traits() {
         return provider.traits();
     }

@@ -14,7 +14,9 @@ import io.leasehold.Watch;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -164,6 +166,11 @@ public final class ObservedLeaseClient implements LeaseClient {
     @Override
     public Optional<LeaseRecord> inspect(String key) throws InterruptedException {
         return client.inspect(key);
+    }
+
+    @Override
+    public Map<String, LeaseRecord> inspectAll(Collection<String> keys) throws InterruptedException {
+        return client.inspectAll(keys);
     }
 
     @Override
