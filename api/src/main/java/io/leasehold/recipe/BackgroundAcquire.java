@@ -2,18 +2,14 @@ package io.leasehold.recipe;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
-import io.leasehold.recipe.Wait.Step;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/**
- * An acquire of several steps that holds no thread between them. It is repeated as {@link Wait#retrying} says. If its future ends earlier, no further step
- * begins, and a late lease is released.
- */
+/** Takes the steps of an acquire on the threads of the client, and holds none between them. If its future ends earlier, a late lease is released. */
 final class BackgroundAcquire {
 
     /** So long beyond the timeout a step waits for its turn: a timeout of zero still tries once. */
@@ -21,101 +17,60 @@ final class BackgroundAcquire {
 
     private final LeaseClient client;
     private final Wait wait;
-    private final Function<BackgroundAcquire, CompletableFuture<Lease>> attempt;
-    private final UnaryOperator<Lease> begin;
+    private final SteppedAcquire call;
     private final CompletableFuture<Lease> result = new CompletableFuture<>();
-    private volatile CompletableFuture<?> awaited = new CompletableFuture<>();
+    private volatile CompletableFuture<Void> pause = new CompletableFuture<>();
 
-    private BackgroundAcquire(
-            LeaseClient client,
-            Wait wait,
-            Function<BackgroundAcquire, CompletableFuture<Lease>> attempt,
-            UnaryOperator<Lease> begin) {
+    private BackgroundAcquire(LeaseClient client, Wait wait, SteppedAcquire call) {
         this.client = client;
         this.wait = wait;
-        this.attempt = attempt;
-        this.begin = begin;
+        this.call = call;
     }
 
-    /**
-     * Does not block.
-     *
-     * @param attempt blocks only inside {@link #run}, and leaves nothing behind if it fails
-     * @param begin gets the lease if the caller still wants it
-     */
-    static CompletableFuture<Lease> start(
-            LeaseClient client,
-            Wait wait,
-            Function<BackgroundAcquire, CompletableFuture<Lease>> attempt,
-            UnaryOperator<Lease> begin) {
-        BackgroundAcquire call = new BackgroundAcquire(client, wait, attempt, begin);
-        CompletableFuture<Lease> unused = call.result.whenComplete((lease, error) -> call.awaited.cancel(false));
-        call.attempt(Wait.FIRST_PAUSE);
-        return call.result;
+    /** Does not block. */
+    static CompletableFuture<Lease> start(LeaseClient client, Wait wait, SteppedAcquire call) {
+        BackgroundAcquire acquire = new BackgroundAcquire(client, wait, call);
+        CompletableFuture<Lease> unused = acquire.result.whenComplete((lease, error) -> acquire.pause.cancel(false));
+        acquire.step();
+        return acquire.result;
     }
 
-    private void attempt(Duration pause) {
-        CompletableFuture<Void> unused = attempt.apply(this)
-                .thenAccept(lease -> {
-                    if (result.isDone() || !result.complete(begin.apply(lease))) {
-                        lease.close();
-                    }
-                })
-                .exceptionally(error -> {
-                    retry(causeOf(error), pause);
-                    return null;
-                });
+    private void step() {
+        CompletableFuture<Void> unused = BackgroundSteps.run(
+                        client, this::stepIfWanted, wait.left().plus(ONE_TRY))
+                .thenAccept(lease -> lease.ifPresentOrElse(this::succeed, this::rest))
+                .exceptionally(this::fail);
     }
 
-    private void retry(Throwable error, Duration pause) {
-        if (!(error instanceof RuntimeException failure)) {
-            result.completeExceptionally(error);
-            return;
-        }
-        try {
-            CompletableFuture<Void> unused = await(wait.timerAfter(failure, pause))
-                    .whenComplete((done, closed) -> {
-                        if (closed == null) {
-                            attempt(Wait.pauseAfter(pause));
-                        } else {
-                            result.completeExceptionally(closed);
-                        }
-                    });
-        } catch (RuntimeException last) {
-            result.completeExceptionally(last);
-        }
-    }
-
-    /** What a stage has thrown, as a later stage gets it. */
-    private static Throwable causeOf(Throwable error) {
-        return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-    }
-
-    /** Runs a step that blocks for its requests, but waits for nobody. */
-    <T> CompletableFuture<T> run(Step<T> step) {
-        Step<T> ifWanted = () -> {
-            if (result.isDone()) {
-                throw new CancellationException();
-            }
-            return step.run();
-        };
-        return BackgroundSteps.run(client, ifWanted, wait.left().plus(ONE_TRY));
-    }
-
-    /** Cancels the future if the caller goes away. Its actions then run on the caller's thread, and must not block. */
-    <T> CompletableFuture<T> await(CompletableFuture<T> future) {
-        awaited = future;
+    private Optional<Lease> stepIfWanted() throws InterruptedException {
         if (result.isDone()) {
-            future.cancel(false);
+            throw new CancellationException();
         }
-        return future;
+        return call.step();
     }
 
-    /** Ends as the future does, after a cleanup that may block. A closed client needs none. */
-    <T> CompletableFuture<T> withCleanup(CompletableFuture<T> future, Runnable cleanup) {
-        return future.handle((value, error) -> cleanup)
-                .thenCompose(task -> client.schedule(task, Duration.ZERO))
-                .exceptionally(closed -> null)
-                .thenCompose(done -> future);
+    private void rest() {
+        CompletableFuture<Void> next = call.pause();
+        pause = next;
+        if (result.isDone()) {
+            next.cancel(false);
+        }
+        CompletableFuture<Void> unused = next.thenRun(this::step).exceptionally(this::fail);
+    }
+
+    private void succeed(Lease lease) {
+        if (!result.complete(lease)) {
+            try (lease) {
+                lease.holdAtLeastFor(Duration.ZERO);
+            }
+        }
+    }
+
+    /** May run on the thread that has cancelled the future, which must not block. */
+    private @Nullable Void fail(Throwable error) {
+        Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+        CompletableFuture<Void> unused = client.schedule(call::end, Duration.ZERO)
+                .whenComplete((done, closed) -> result.completeExceptionally(cause));
+        return null;
     }
 }

@@ -1,15 +1,26 @@
 package io.leasehold.recipe;
 
 import io.leasehold.Lease;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
-/** Derives the keys and specs of one recipe from the application's spec. */
-record DerivedKeys(LeaseSpec spec, Kind kind) {
+/**
+ * Derives the keys and specs of one recipe from the application's spec.
+ *
+ * @param lasting the parts whose records stay although the spec is short-lived
+ */
+record DerivedKeys(LeaseSpec spec, Kind kind, Set<Part> lasting) {
+
+    DerivedKeys(LeaseSpec spec, Kind kind) {
+        // after the lowest term was raised, a release would delete a size that older holders still need
+        this(spec, kind, Set.of(Part.SIZE));
+    }
 
     DerivedKeys {
         RecipeKey.requireName(spec.key());
@@ -45,8 +56,12 @@ record DerivedKeys(LeaseSpec spec, Kind kind) {
         LeaseSpec derived = LeaseSpec.of(key(part, number)).ttl(spec.ttl()).margin(spec.margin());
         derived = spec.heartbeatPeriod().map(derived::heartbeatPeriod).orElse(derived);
         derived = spec.holder().map(derived::holder).orElse(derived);
-        // after the lowest term was raised, a release would delete a size that older holders still need
-        return spec.isShortLived() && part != Part.SIZE ? derived.shortLived() : derived;
+        return spec.isShortLived() && !lasting.contains(part) ? derived.shortLived() : derived;
+    }
+
+    /** Whether the record names a lease of the name that the spec takes back after a restart. */
+    boolean reclaims(LeaseRecord record) {
+        return spec.reclaims() && record.namesLease() && record.holder().equals(spec.holder());
     }
 
     /** Adds what the application has said about waiting. */
@@ -59,14 +74,18 @@ record DerivedKeys(LeaseSpec spec, Kind kind) {
     Lease begin(Lease lease) {
         try {
             lease.requireHeld(Duration.ZERO);
-            spec.atMostFor().ifPresent(lease::holdAtMostFor);
-            if (!spec.minimumHold().isZero()) {
-                lease.holdAtLeastFor(spec.minimumHold());
-            }
+            beginLimits(spec, lease);
             return lease;
         } catch (RuntimeException e) {
             lease.close();
             throw e;
+        }
+    }
+
+    static void beginLimits(LeaseSpec spec, Lease lease) {
+        spec.atMostFor().ifPresent(lease::holdAtMostFor);
+        if (!spec.minimumHold().isZero()) {
+            lease.holdAtLeastFor(spec.minimumHold());
         }
     }
 }

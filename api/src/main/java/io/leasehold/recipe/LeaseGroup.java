@@ -74,11 +74,12 @@ public final class LeaseGroup {
      * @throws LeaseUnavailableException if the back end does not answer, or the group has {@value #MAX_MEMBERS} members
      */
     public Lease join(Map<String, String> attributes) throws InterruptedException {
-        return new Wait(client, Duration.ZERO).retrying(() -> keys.begin(seats.take(attributes)));
+        Wait once = new Wait(client, Duration.ZERO);
+        return once.retrying(() -> keys.begin(seats.take(attributes, once)));
     }
 
     /**
-     * Reads who is a member. Blocks for one read of each seat: four, or up to twice as many as the group has ever had members.
+     * Reads who is a member. Blocks while it reads the seats in a few batches. Their number grows and shrinks with the group.
      *
      * <p>A member that has died stays in the answer until its ttl has provably passed. If the store does not report how
      * old a record is, that is one ttl after this client has first seen its last heartbeat.
@@ -87,7 +88,7 @@ public final class LeaseGroup {
      * @throws LeaseException if a request fails; there is no partial answer
      */
     public List<LeaseRecord> members() throws InterruptedException {
-        return List.copyOf(seats.alive());
+        return List.copyOf(seats.alive(seats.taken(new Wait(client, Duration.ZERO))));
     }
 
     /**

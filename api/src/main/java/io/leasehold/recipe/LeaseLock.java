@@ -51,7 +51,7 @@ public final class LeaseLock implements Lock {
         return new LeaseLock(client, spec);
     }
 
-    private interface Request<E extends Exception> {
+    interface Request<E extends Exception> {
         Optional<Lease> send() throws E;
     }
 
@@ -103,7 +103,7 @@ public final class LeaseLock implements Lock {
     }
 
     /** An interrupt, also one from before the call, waits until the request is over. */
-    private static Optional<Lease> uninterruptibly(Request<InterruptedException> request) {
+    static Optional<Lease> uninterruptibly(Request<InterruptedException> request) {
         boolean interrupted = Thread.interrupted(); // file: would refuse the request, and local: would not
         try {
             while (true) {

@@ -6,12 +6,16 @@ import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +40,12 @@ public final class LeaseSet implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseSet.class);
 
+    /** So many keys are tried whatever the timeout, and a set that fails waits for the release of so many. */
+    private static final int FEW_KEYS = 4;
+
+    /** Stands for no limit while the set waits for its later keys. */
+    private static final Duration UNTIL_COMPLETE = Duration.ofDays(365);
+
     private final List<Lease> leases;
 
     private LeaseSet(List<Lease> leases) {
@@ -43,12 +53,16 @@ public final class LeaseSet implements AutoCloseable {
     }
 
     /**
-     * Waits until all keys are granted. Fails as {@link LeaseClient#acquire(LeaseSpec, Duration)} does, and has then released what it had.
+     * Waits until all keys are granted. Fails as {@link LeaseClient#acquire(LeaseSpec, Duration)} does, and has then released what it had. If
+     * that was more than four keys and the timeout is not zero, the releases end in the background.
+     *
+     * <p>The {@link LeaseSpec#atMostFor} and the {@link LeaseSpec#minimumHold} of each key begin when the last key is granted.
      *
      * @param specs of 1 to {@value #MAX_KEYS} different keys, in any order
      * @param timeout for all keys together; zero tries each once
      * @throws IllegalArgumentException naming the value and the limit, or a key that occurs twice
      * @throws LeaseHeldByOtherException if somebody else still holds one of the keys
+     * @throws LeaseUnavailableException also if the time is over before all keys were tried
      */
     public static LeaseSet acquire(LeaseClient client, Collection<LeaseSpec> specs, Duration timeout)
             throws InterruptedException {
@@ -72,28 +86,44 @@ public final class LeaseSet implements AutoCloseable {
         try {
             boolean hasWaited = false;
             for (LeaseSpec spec : specs) {
+                if (held.size() >= FEW_KEYS && wait.isOver() && !spec.waitsOutDeadHolder()) {
+                    throw wait.timedOut("with " + held.size() + " of the " + specs.size() + " keys of a set");
+                }
                 Optional<Lease> free = hasWaited || wait.left().isZero() ? Optional.empty() : client.tryAcquire(spec);
                 if (free.isEmpty() && !hasWaited && !wait.left().isZero()) {
                     hasWaited = true;
-                    observe(client, specs.subList(held.size() + 1, specs.size()));
+                    observe(client, specs.subList(held.size() + 1, specs.size()), wait);
                 }
-                held.add(free.isPresent() ? free.get() : client.acquire(spec, wait.left()));
+                Lease lease = free.isPresent() ? free.get() : client.acquire(spec, wait.left());
+                held.add(lease);
+                spec.atMostFor().ifPresent(limit -> lease.holdAtMostFor(UNTIL_COMPLETE));
+            }
+            for (int i = 0; i < specs.size(); i++) {
+                DerivedKeys.beginLimits(specs.get(i), held.get(i));
             }
             LeaseSet set = new LeaseSet(held);
             set.requireHeld(Duration.ZERO);
             return set;
         } catch (InterruptedException | RuntimeException e) {
             held.forEach(LeaseSet::dropMinimumHold);
-            new LeaseSet(held).close();
+            if (held.size() > FEW_KEYS && wait.isOver()) {
+                held.forEach(LeaseSet::releaseInBackground);
+            } else {
+                new LeaseSet(held).close();
+            }
             throw e;
         }
     }
 
     /** If one dead holder has them all, their ttls then pass together, also where the store tells no ages. */
-    private static void observe(LeaseClient client, List<LeaseSpec> later) throws InterruptedException {
-        for (LeaseSpec spec : later) {
-            Optional<LeaseRecord> unused = client.inspect(spec.key());
-        }
+    private static void observe(LeaseClient client, List<LeaseSpec> later, Wait wait) throws InterruptedException {
+        Map<Integer, LeaseRecord> unused =
+                new Pages(client, index -> later.get(index).key(), IntStream.range(0, later.size())).rest(wait);
+    }
+
+    /** The client repeats a release that fails. */
+    private static void releaseInBackground(Lease lease) {
+        CompletableFuture<Void> unused = lease.releaseAsync();
     }
 
     /** No work has run under the lease. */

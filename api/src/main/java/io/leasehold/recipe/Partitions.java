@@ -6,23 +6,17 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.Watch;
 import io.leasehold.recipe.RecipeKey.Kind;
-import io.leasehold.recipe.RecipeKey.Part;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.zip.CRC32;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,15 +25,22 @@ import org.slf4j.LoggerFactory;
  * partitions than it must.
  *
  * <pre>{@code
- * try (Partitions outbox = Partitions.start(leases, LeaseSpec.of("outbox"), 64, listener)) {
+ * try (Partitions outbox = Partitions.start(leases, LeaseSpec.of("outbox"), 64, (partition, lease) -> {
+ *     while (!Thread.currentThread().isInterrupted()) {
+ *         relayBatch(partition, lease.fence());
+ *     }
+ * })) {
  *     ...
  * }
  * }</pre>
  *
  * <p>Each partition is an ordinary lease with a fence of its own. Nobody takes a partition from a living worker: it gives up what is above its share, after
- * {@link Listener#onRevoked} has returned. A worker that was paused cannot know that its partitions have moved, so keep checkpoints behind a gate.
+ * the work has ended. A worker that is cut off is told when the lease ends, before another one can start. A worker that was paused cannot know that its
+ * partitions have moved, so keep checkpoints behind a gate.
  *
- * <p>A worker makes eight rounds in a ttl, on a thread of the client. Errors are logged, and the next round tries again. Thread-safe.
+ * <p>A worker makes eight rounds in a ttl, on a thread of the client. Errors are logged, and the next round tries again. If its work fails in three rounds
+ * that are close together, the worker keeps what it has and leaves the rest of its share to the others for 16 ttl. A worker with an old term does the same
+ * at once. Thread-safe.
  */
 public final class Partitions implements AutoCloseable {
 
@@ -50,29 +51,44 @@ public final class Partitions implements AutoCloseable {
     public static final int MAX_WORKERS = Seats.MOST;
 
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-    private static final int ROUNDS_PER_TTL = 8;
 
-    /** A longer search goes on in the next round, at once. Lost leases and the view are looked after in between. */
-    private static final int TRIES_PER_ROUND = 128;
+    /** A worker whose work takes longer to stop tells the others that it is leaving, so that they take each partition as it becomes free. */
+    private static final Duration QUICK_STOP = Duration.ofMillis(100);
 
     private final LeaseClient client;
-    private final DerivedKeys keys;
-    private final int count;
-    private final Listener listener;
-    private final NavigableMap<Integer, Lease> owned = new ConcurrentSkipListMap<>();
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final LeaseSpec spec;
+    private final Assignments assignments;
     private final Rounds rounds;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile boolean isClosing;
-    private volatile @Nullable Thread inRound;
 
     // only rounds use these, and there is one at a time
     private final Workers workers;
-    private int cursor;
-    private int untried;
-    private boolean hasSettled;
+    private final Balancer balancer;
+    private Watch departures = Watch.NONE;
+    private boolean hasWaitedForStop;
     private String lastError = "";
 
-    /** What a worker does with its partitions. The methods are called one at a time, on a thread of the client, and may block. */
+    /** The work of one partition. */
+    @FunctionalInterface
+    public interface Task {
+
+        /**
+         * Works on the partition until the thread is interrupted. Each partition has a daemon thread of its own. Unless the lease was lost, it is held
+         * until this returns, and nobody else starts before. If it returns earlier, the partition is given up, and assigned again later.
+         *
+         * @param lease pass its fence with every write
+         * @throws Exception gives the partition up. It is logged and counts as a failure, unless the task was interrupted or the lease was lost
+         */
+        void run(int partition, Lease lease) throws Exception;
+    }
+
+    /**
+     * What a worker does with its partitions, for work that has threads of its own. The methods are called on threads of the client, and may block.
+     *
+     * <p>They are called one at a time, with one exception: after a loss, and when the worker stops, a call waits for those of other partitions for 20 ms
+     * each at most. So keep what the partitions share thread-safe. The calls of one partition never overlap.
+     */
     public interface Listener {
 
         /**
@@ -92,14 +108,15 @@ public final class Partitions implements AutoCloseable {
         void onRevoked(int partition, Lease lease) throws Exception;
     }
 
-    private Partitions(LeaseClient client, LeaseSpec spec, int count, Listener listener) {
+    private Partitions(LeaseClient client, LeaseSpec spec, int count, PartitionWork work) {
         requireCount(count);
+        DerivedKeys keys = new DerivedKeys(spec, Kind.PARTITIONS);
         this.client = client;
-        this.keys = new DerivedKeys(spec, Kind.PARTITIONS);
-        this.count = count;
-        this.listener = listener;
-        this.workers = new Workers(client, keys, count);
+        this.spec = spec;
         this.rounds = new Rounds(client, this::round, this::end);
+        this.assignments = new Assignments(client, spec, work, rounds::hurry);
+        this.workers = new Workers(client, keys, count);
+        this.balancer = new Balancer(client, keys, count, workers, assignments);
     }
 
     private static void requireCount(int count) {
@@ -109,27 +126,45 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Joins the workers. Blocks for the requests of that, but not for any partition. If the back end does not answer, the worker joins later.
+     * Joins the workers, and runs the task for each partition that this one gets. Blocks for the requests of that, but not for any partition. If the back
+     * end does not answer, the worker joins later.
      *
      * @param client not closed by the worker. Close the worker first, so that its partitions are revoked before they are released
      * @param spec its key is the name. All else holds for the lease of each partition
      * @param count from 1 to {@value #MAX_PARTITIONS}; the same in all workers. It can change while no worker runs
      * @throws IllegalArgumentException naming the value and the limit
-     * @throws CountMismatchException if a living worker counts on another number. A worker that finds this only later logs it, and takes no partition
+     * @throws CountMismatchException if a living worker counts on another number. The call waits for a heartbeat of that one, for half its ttl at most. If
+     *     none comes, the worker joins when that one is known to be dead. A worker that finds a living one only later logs it, and takes no partition
      */
+    public static Partitions start(LeaseClient client, LeaseSpec spec, int count, Task task)
+            throws InterruptedException {
+        return new Partitions(client, spec, count, new PartitionTasks(task)).join();
+    }
+
+    /** As {@link #start(LeaseClient, LeaseSpec, int, Task)}, but tells a listener of each partition. */
     public static Partitions start(LeaseClient client, LeaseSpec spec, int count, Listener listener)
             throws InterruptedException {
-        Partitions worker = new Partitions(client, spec, count, listener);
+        return new Partitions(client, spec, count, PartitionWork.of(listener)).join();
+    }
+
+    private Partitions join() throws InterruptedException {
         try {
-            boolean unused = worker.workers.update();
+            Wait wait = new Wait(client, Duration.ZERO);
+            boolean unused = workers.update();
+            while (workers.doubtful()
+                    .filter(other -> wait.passed().multipliedBy(2).compareTo(other.ttl()) < 0)
+                    .isPresent()) {
+                Wait.await(wait.timer(Disagreement.pauseFor(workers.doubtful().orElseThrow())));
+                unused = workers.update();
+            }
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
-            worker.failed(e);
+            failed(e);
         } catch (InterruptedException | RuntimeException e) {
-            worker.workers.leave();
+            workers.leave();
             throw e;
         }
-        worker.rounds.start(worker.period());
-        return worker;
+        rounds.start(balancer.period());
+        return this;
     }
 
     /**
@@ -146,159 +181,87 @@ public final class Partitions implements AutoCloseable {
 
     /** The partitions that this worker holds now, with their leases. No I/O. */
     public SortedMap<Integer, Lease> owned() {
-        SortedMap<Integer, Lease> held = new TreeMap<>();
-        // a TreeMap that copies a sorted map counts it first, and fails if a round removes a partition meanwhile
-        owned.forEach((partition, lease) -> {
-            if (lease.isHeld()) {
-                held.put(partition, lease);
-            }
-        });
-        return Collections.unmodifiableSortedMap(held);
-    }
-
-    private Duration period() {
-        return keys.spec().ttl().dividedBy(ROUNDS_PER_TTL);
+        return Collections.unmodifiableSortedMap(assignments.owned());
     }
 
     /** Returns the pause until the next round; nothing after the last one. */
     private Optional<Duration> round() {
-        if (isClosing) {
+        if (assignments.isDrained()) {
             return Optional.empty();
         }
-        inRound = Thread.currentThread();
         try {
-            List.copyOf(owned.keySet()).stream().filter(this::isLost).forEach(this::revoke);
-            boolean isSearching = balance();
+            Duration pause = isClosing ? roundWhileClosing() : roundAtWork();
             lastError = "";
-            return Optional.of(isSearching ? Duration.ZERO : period());
+            return Optional.of(pause);
         } catch (CountMismatchException e) {
-            List.copyOf(owned.keySet()).forEach(this::revoke);
+            assignments.revokeAll();
             failed(e);
         } catch (InterruptedException | RuntimeException e) {
             failed(e);
-        } finally {
-            inRound = null;
         }
-        return Optional.of(period());
+        return Optional.of(balancer.period());
     }
 
-    private boolean isLost(int partition) {
-        Lease lease = owned.get(partition);
-        return lease != null && !lease.isHeld();
+    private Duration roundAtWork() throws InterruptedException {
+        if (departures.equals(
+                Watch.NONE)) { // a client that connects in the background learns late what its store can do
+            departures = workers.onDeparture(rounds::hurry);
+        }
+        return balancer.round();
     }
 
-    /** True if partitions remain that this worker has not tried for its share. */
-    private boolean balance() throws InterruptedException {
-        boolean hasChanged = workers.update();
-        while (owned.size() > workers.share() && !isClosing) {
-            revoke(owned.lastKey());
+    private Duration roundWhileClosing() throws InterruptedException {
+        if (!hasWaitedForStop) {
+            hasWaitedForStop = true;
+            return QUICK_STOP;
         }
-        if (!hasSettled) { // workers that start together would take what they have to give up a moment later
-            hasSettled = true;
-            cursor = Math.floorMod(workers.seed(), count);
-            if (hasChanged) {
-                return false;
-            }
-        }
-        untried = untried == 0 ? count : untried;
-        for (int tries = 0; tries < TRIES_PER_ROUND && untried > 0 && wantsMore(); untried--) {
-            cursor = (cursor + 1) % count;
-            if (!owned.containsKey(cursor)) {
-                tries++;
-                if (!tryPartition(cursor)) {
-                    return false;
-                }
-            }
-        }
-        untried = wantsMore() ? untried : 0;
-        return untried > 0;
-    }
-
-    private boolean wantsMore() {
-        return owned.size() < workers.share() && workers.hasSeat() && !isClosing && !client.isClosed();
-    }
-
-    /** False if the listener has failed: it gets a pause. */
-    private boolean tryPartition(int partition) throws InterruptedException {
-        Optional<Lease> granted = client.tryAcquire(
-                keys.forWork(Part.PARTITION, partition, Map.of(RecipeKey.COUNT, Integer.toString(count))));
-        if (granted.isEmpty()) {
-            return true;
-        }
-        Lease lease = keys.begin(granted.get());
-        owned.put(partition, lease);
-        CompletionStage<Void> unused = lease.ended().thenRun(() -> {
-            if (lease.equals(owned.get(partition))) {
-                rounds.hurry();
-            }
-        });
-        try {
-            listener.onAssigned(partition, lease);
-            workers.keepSeat();
-            return true;
-        } catch (Exception | Error e) {
-            LOG.error("onAssigned of '{}' failed; the partition is given up", lease.key(), e);
-            revoke(partition);
-            return false;
-        }
-    }
-
-    private void revoke(int partition) {
-        try (Lease lease = owned.remove(partition)) {
-            if (lease != null) {
-                listener.onRevoked(partition, lease);
-            }
-            workers.keepSeat();
-        } catch (Exception | Error e) {
-            LOG.error("onRevoked of '{}' failed", keys.key(Part.PARTITION, partition), e);
-        }
+        workers.beginToLeave();
+        boolean unused = workers.update();
+        return balancer.period();
     }
 
     private void failed(Exception error) {
         String text = error instanceof LeaseException ? error.getClass().getName() : error.toString();
         if (!client.isClosed() && !lastError.equals(text)) {
             lastError = text;
-            LOG.warn(
-                    "the worker of '{}' tries again in each round, after {}",
-                    keys.spec().key(),
-                    error.toString());
+            LOG.warn("the worker of '{}' tries again in each round, after {}", spec.key(), error.toString());
         }
     }
 
     /** After the last round, and when the client closes. */
     private void end() {
-        inRound = Thread.currentThread();
+        departures.close();
+        CompletableFuture<Void> unused = assignments.drain().thenRun(this::leave);
+    }
+
+    private void leave() {
         try {
-            List.copyOf(owned.keySet()).forEach(this::revoke);
             if (workers.leave() && !client.isClosed()) {
                 workers.announceChange();
             }
         } catch (InterruptedException | RuntimeException e) {
-            LOG.debug(
-                    "the other workers of '{}' notice one round later that this one has left",
-                    keys.spec().key(),
-                    e);
+            LOG.debug("the other workers of '{}' notice one round later that this one has left", spec.key(), e);
         } finally {
-            inRound = null;
             ended.complete(null);
         }
     }
 
-    /** Begins to revoke all partitions and to leave the workers. Completes when that is done. */
+    /** Begins to revoke all partitions, side by side, and to leave the workers. Completes when that is done. */
     public CompletionStage<Void> closeAsync() {
         isClosing = true;
+        CompletableFuture<Void> unused = assignments.drain().thenRun(rounds::hurry);
         rounds.hurry();
         return ended.minimalCompletionStage();
     }
 
     /**
-     * Revokes all partitions and leaves the workers. Waits for the listener for as long as that takes, except that an interrupt ends the waiting (and
-     * stays set), and that a call from inside the listener does not wait.
+     * Revokes all partitions and leaves the workers. Waits for their work for as long as that takes, except that an interrupt ends the waiting (and
+     * stays set), and that a call from inside a task or the listener does not wait.
      */
     @Override
     public void close() {
         CompletableFuture<Void> done = closeAsync().toCompletableFuture();
-        if (!Thread.currentThread().equals(inRound)) {
+        if (!assignments.isOwnThread()) {
             try {
                 done.get();
             } catch (InterruptedException e) {

@@ -8,8 +8,10 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.ReadWriteLock;
 
 /**
  * Many readers or one writer. Whoever has to wait does so in one queue, so neither readers nor writers starve.
@@ -25,8 +27,8 @@ import java.util.Optional;
  * }
  * }</pre>
  *
- * <p>All keys are derived from the name. A plain lease of the name itself excludes neither readers nor the writer. A read lease cannot be upgraded, and a
- * thread that holds one must not wait for another: a writer in between would wait for it.
+ * <p>All keys are derived from the name. A plain lease of the name itself excludes neither readers nor the writer. These leases belong to no thread, so a
+ * caller that holds one must not wait for another: it would wait for itself. Code that nests its locks uses {@link #asLock()}.
  *
  * <p>A reader takes a seat and then reads the writer's key. A writer takes that key and then reads the seats. So at least one sees the other.
  *
@@ -40,6 +42,7 @@ public final class ReadWriteLeases {
     private final LeaseClient client;
     private final DerivedKeys keys;
     private final Seats seats;
+    private final LeaseReadWriteLock lock;
 
     /** Whether the last reader met a writer. Then the next one looks before it takes a seat in vain. */
     private volatile boolean expectsWriter;
@@ -48,6 +51,7 @@ public final class ReadWriteLeases {
         this.client = client;
         this.keys = new DerivedKeys(spec, Kind.READWRITE);
         this.seats = new Seats(client, keys);
+        this.lock = new LeaseReadWriteLock(spec.key(), this::acquireRead, this::acquireWrite, this::readUnder);
     }
 
     /**
@@ -58,6 +62,11 @@ public final class ReadWriteLeases {
      */
     public static ReadWriteLeases of(LeaseClient client, LeaseSpec spec) {
         return new ReadWriteLeases(client, spec);
+    }
+
+    /** These leases as a re-entrant {@link ReadWriteLock}, whose locks belong to threads. Each call returns the same object. */
+    public LeaseReadWriteLock asLock() {
+        return lock;
     }
 
     /** {@link #acquireRead(Duration)} without a timeout. */
@@ -75,14 +84,14 @@ public final class ReadWriteLeases {
     public Lease acquireRead(Duration timeout) throws InterruptedException {
         Wait wait = new Wait(client, timeout);
         return wait.retrying(() -> {
-            Optional<Lease> atOnce = expectsWriter && hasWriter() ? Optional.empty() : readAtOnce();
+            Optional<Lease> atOnce = expectsWriter && hasWriter() ? Optional.empty() : readAtOnce(wait);
             expectsWriter = atOnce.isEmpty();
             return keys.begin(atOnce.isPresent() ? atOnce.get() : readInTurn(wait));
         });
     }
 
-    private Optional<Lease> readAtOnce() throws InterruptedException {
-        Lease seat = seats.take(Map.of());
+    private Optional<Lease> readAtOnce(Wait wait) throws InterruptedException {
+        Lease seat = seats.take(Map.of(), wait);
         boolean isIn = false;
         try {
             isIn = !hasWriter();
@@ -106,14 +115,23 @@ public final class ReadWriteLeases {
 
     private Lease readInTurn(Wait wait) throws InterruptedException {
         try (Lease turn = client.acquire(keys.waiting(keys.forPassing(Part.WRITER, 0, Map.of())), wait.left())) {
-            Lease seat = seats.take(Map.of());
-            try {
-                turn.requireHeld(Duration.ZERO); // else a writer may have read the seats before this one was taken
-                return seat;
-            } catch (RuntimeException e) {
-                seat.close();
-                throw e;
-            }
+            return sitDuring(turn, wait);
+        }
+    }
+
+    /** A read lease for the holder of the write lease. It lasts beyond that one. */
+    private Lease readUnder(Lease write, Duration timeout) throws InterruptedException {
+        return keys.begin(sitDuring(write, new Wait(client, timeout)));
+    }
+
+    private Lease sitDuring(Lease turn, Wait wait) throws InterruptedException {
+        Lease seat = seats.take(Map.of(), wait);
+        try {
+            turn.requireHeld(Duration.ZERO); // else a writer may have read the seats before this one was taken
+            return seat;
+        } catch (RuntimeException e) {
+            seat.close();
+            throw e;
         }
     }
 
@@ -135,16 +153,33 @@ public final class ReadWriteLeases {
         return wait.retrying(() -> {
             Lease writer = client.acquire(keys.waiting(keys.forWork(Part.WRITER, 0, Map.of())), wait.left());
             try {
-                // all seats were read a moment ago, so the ttls of dead readers pass together
-                for (LeaseRecord reader : seats.taken()) {
-                    client.acquire(keys.waiting(seats.passing(reader)), wait.left())
-                            .close();
-                }
+                awaitReaders(wait);
             } catch (InterruptedException | RuntimeException e) {
                 writer.close();
                 throw e;
             }
             return keys.begin(writer);
         });
+    }
+
+    /** All seats are read first, so the ttls of dead readers pass together. */
+    private void awaitReaders(Wait wait) throws InterruptedException {
+        List<LeaseRecord> readers = seats.taken(wait);
+        int stride = 1;
+        for (int untilRead = stride; !readers.isEmpty(); ) {
+            client.acquire(keys.waiting(seats.passing(readers.get(0))), wait.left())
+                    .close();
+            readers = readers.subList(1, readers.size());
+            if (!readers.isEmpty() && (--untilRead == 0 || wait.isOver())) {
+                List<LeaseRecord> left = seats.stillTaken(readers, wait);
+                // dead readers do not leave, so reading them again and again would be in vain
+                stride = left.size() < readers.size() ? 1 : 2 * stride;
+                untilRead = stride;
+                readers = left;
+            }
+            if (!readers.isEmpty() && wait.isOver() && !keys.spec().waitsOutDeadHolder()) {
+                throw new Sighting(readers.get(0), client.clock().nanoTime()).refusal(client.clock());
+            }
+        }
     }
 }

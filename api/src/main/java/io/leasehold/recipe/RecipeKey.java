@@ -23,6 +23,9 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
     /** The attribute with the number of permits or partitions that a holder counts on. */
     static final String COUNT = "leasehold.count";
 
+    /** The attribute with the number that a holder has changed to. {@link #COUNT} then has the former one. */
+    static final String NEW_COUNT = "leasehold.newCount";
+
     /** The attribute of a lease under which no work runs. Its holder only passes through, or frees what a dead holder has left. */
     static final String PASSING = "leasehold.passing";
 
@@ -82,8 +85,13 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
 
     /** The number of permits or partitions that the last holder of this record counted on. Empty if it does not tell. */
     public static OptionalInt countIn(LeaseRecord record) {
-        String count = record.attributes().getOrDefault(COUNT, "");
-        return count.matches("[0-9]{1,9}") ? OptionalInt.of(Integer.parseInt(count)) : OptionalInt.empty();
+        OptionalInt changed = numberIn(record, NEW_COUNT);
+        return changed.isPresent() ? changed : numberIn(record, COUNT);
+    }
+
+    static OptionalInt numberIn(LeaseRecord record, String attribute) {
+        String number = record.attributes().getOrDefault(attribute, "");
+        return number.matches("[0-9]{1,9}") ? OptionalInt.of(Integer.parseInt(number)) : OptionalInt.empty();
     }
 
     /** Whether this text is what {@link #recipe()} gives for some key. */

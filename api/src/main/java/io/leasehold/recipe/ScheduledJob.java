@@ -58,6 +58,7 @@ public final class ScheduledJob {
     private final String schedule;
     private final boolean sharesKey;
     private final int permits;
+    private final int formerPermits;
     private final @Nullable String instance;
     private final Supplier<Instant> clock;
 
@@ -68,6 +69,7 @@ public final class ScheduledJob {
         this.schedule = builder.schedule;
         this.sharesKey = builder.sharesKey;
         this.permits = builder.permits;
+        this.formerPermits = builder.formerPermits > 0 ? builder.formerPermits : builder.permits;
         this.instance = builder.instance;
         this.clock = builder.clock;
     }
@@ -206,7 +208,9 @@ public final class ScheduledJob {
 
     /** Waits only if other jobs may have the permits. */
     private Lease acquirePermit(ScheduledRun run) throws InterruptedException {
-        return Permits.of(client, naming(run), permits).acquire(sharesKey ? run.patience(clock.get()) : Duration.ZERO);
+        return Permits.of(client, naming(run), permits)
+                .changingFrom(formerPermits)
+                .acquire(sharesKey ? run.patience(clock.get()) : Duration.ZERO);
     }
 
     /** Waits for another scheduled job, but not for an earlier run of this one, nor for anybody else. */
@@ -289,6 +293,7 @@ public final class ScheduledJob {
         private String schedule = "";
         private boolean sharesKey;
         private int permits;
+        private int formerPermits;
         private @Nullable String instance;
         private Supplier<Instant> clock;
 
@@ -329,6 +334,17 @@ public final class ScheduledJob {
         public Builder permits(int count) {
             Permits unused = Permits.of(client, spec, count); // refuses what is out of bounds
             this.permits = count;
+            return this;
+        }
+
+        /**
+         * Accepts instances that still have a former number of {@link #permits}; see {@link Permits#changingFrom}.
+         *
+         * @throws IllegalArgumentException naming the value and the limit
+         */
+        public Builder permitsChangingFrom(int formerCount) {
+            Permits unused = Permits.of(client, spec, formerCount);
+            this.formerPermits = formerCount;
             return this;
         }
 

@@ -2,70 +2,83 @@ package io.leasehold.recipe;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
-import io.leasehold.LeaseFencedException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recipe.RecipeKey.Part;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * Numbered keys, each held by one participant, which others can find without a listing. Thread-safe.
- *
- * <p>There are four seats at first. The record of the key {@code size-N} says that they were doubled N times. Whoever sits further back makes sure that
- * these records exist, with a term above that of its seat: such a record is never forgotten. So whoever reads the sizes and then each seat finds
- * everybody who sat during the whole call. A restore raises all terms, and only makes these records forgettable until the next one sits there.
+ * Numbered keys, each held by one participant, which others can find without a listing. Whoever reads the seats of the open {@link SeatBlocks} finds
+ * everybody who sat during the whole call. Thread-safe.
  */
 final class Seats {
 
     static final int MOST = 1_024;
 
-    private static final int FIRST = 4;
-    private static final int MOST_DOUBLINGS = doublingsFor(MOST - 1);
-
-    /** A holder sends five heartbeats in a ttl, unless its spec says otherwise. */
-    private static final int SILENT_PART_OF_TTL = 3;
-
     private final LeaseClient client;
     private final DerivedKeys keys;
-    private final Slots slots = new Slots();
+    private final Slots slots;
+    private final SeatBlocks blocks;
+    private final SeatShrinker shrinker;
 
-    /** Since when each seat that is taken has shown no heartbeat. */
-    private final Map<String, Sighting> sightings = new ConcurrentHashMap<>();
+    /** When it is over, the next seat is sought from the front. Else a process would return to its seat of the last burst for ever. */
+    private volatile Wait habit;
+
+    private volatile boolean hasGrown;
 
     Seats(LeaseClient client, DerivedKeys keys) {
         this.client = client;
         this.keys = keys;
-    }
-
-    private static int doublingsFor(int seat) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(seat / FIRST);
+        this.slots = new Slots(client, keys, Part.SEAT);
+        this.blocks = new SeatBlocks(client, keys);
+        this.shrinker = new SeatShrinker(client, keys, blocks, slots);
+        this.habit = new Wait(client, keys.spec().ttl());
     }
 
     /**
-     * Takes a seat without waiting. Others find it from the moment that this returns.
+     * Takes a seat without waiting for one. Others find it from the moment that this returns.
      *
-     * @throws LeaseUnavailableException also if all seats are taken
+     * @throws LeaseUnavailableException also if all seats are taken, or the time is over
      */
-    Lease take(Map<String, String> attributes) throws InterruptedException {
-        Slots.Claim claim = number ->
-                client.tryAcquire(keys.forWork(Part.SEAT, number, attributes).latestTerm());
-        Optional<Lease> taken = slots.takeLast(claim);
-        for (int from = 0, to = FIRST; taken.isEmpty() && to <= MOST; from = to, to *= 2) {
-            taken = slots.take(from, to, client.clock().nanoTime(), claim);
+    Lease take(Map<String, String> attributes, Wait wait) throws InterruptedException {
+        if (habit.isOver()) {
+            habit = new Wait(client, keys.spec().ttl());
+            slots.forgetFrom(SeatBlocks.FIRST_SEATS);
         }
-        Lease seat = taken.orElseThrow(() -> new LeaseUnavailableException(
-                "all " + MOST + " seats of '" + keys.spec().key() + "' are taken; that is the limit"));
+        Optional<Lease> taken = slots.takeLast(claim(attributes));
+        if (taken.isEmpty()) {
+            SlotSearch search = new SlotSearch(slots, IntStream.range(0, MOST), SeatBlocks.FIRST_SEATS, SeatBlocks::of);
+            taken = search.take(wait, 0, claim(attributes));
+            if (taken.isEmpty() && !search.isDone()) {
+                throw wait.timedOut(
+                        "in search of a free seat of '" + keys.spec().key() + "'");
+            }
+        }
+        return publish(taken.orElseThrow(() -> new LeaseUnavailableException(
+                "all " + MOST + " seats of '" + keys.spec().key() + "' are taken; that is the limit")));
+    }
+
+    /** Takes back the seat that this process had before its restart, if the store grants it. */
+    Optional<Lease> reclaim(LeaseRecord former, Map<String, String> attributes) throws InterruptedException {
+        Optional<Lease> taken = slots.take(Slots.numberOf(former.key()), claim(attributes));
+        return taken.isPresent() ? Optional.of(publish(taken.get())) : taken;
+    }
+
+    private Slots.Claim claim(Map<String, String> attributes) {
+        return number ->
+                client.tryAcquire(keys.forWork(Part.SEAT, number, attributes).latestTerm());
+    }
+
+    private Lease publish(Lease seat) throws InterruptedException {
         try {
-            publishSize(
-                    doublingsFor(RecipeKey.parse(seat.key()).orElseThrow().number()),
-                    seat.token().term());
+            blocks.open(SeatBlocks.of(Slots.numberOf(seat.key())), seat.token().term());
             return seat;
         } catch (InterruptedException | RuntimeException e) {
             seat.close();
@@ -73,75 +86,71 @@ final class Seats {
         }
     }
 
-    /** The smaller sizes come first, so none of them has a lower term than a greater one. */
-    private void publishSize(int doublings, long termOfSeat) throws InterruptedException {
-        if (doublings == 0 || isKept(doublings, termOfSeat)) {
-            return;
-        }
-        publishSize(doublings - 1, termOfSeat);
-        LeaseSpec size = keys.forPassing(Part.SIZE, doublings, Map.of()).term(termOfSeat + 1);
-        try {
-            client.tryAcquire(size).ifPresent(Lease::close); // a refusal publishes the term as well
-        } catch (LeaseFencedException e) {
-            // the store's lowest term was raised meanwhile, or somebody else has published a higher one
-        }
-        if (!isKept(doublings, termOfSeat)) {
-            throw new LeaseUnavailableException("the term of '" + size.key() + "' could not be raised");
-        }
-    }
-
-    private boolean isKept(int doublings, long termOfSeat) throws InterruptedException {
-        return client.inspect(keys.key(Part.SIZE, doublings))
-                .filter(size -> size.term() > termOfSeat)
-                .isPresent();
-    }
-
     /** The records of all seats on which somebody works, or did until it died. */
-    List<LeaseRecord> taken() throws InterruptedException {
-        int doublings = 0;
-        while (doublings < MOST_DOUBLINGS
-                && client.inspect(keys.key(Part.SIZE, doublings + 1)).isPresent()) {
-            doublings++;
-        }
-        List<LeaseRecord> taken = new ArrayList<>();
-        for (int seat = 0; seat < FIRST << doublings; seat++) {
-            client.inspect(keys.key(Part.SEAT, seat))
-                    .filter(RecipeKey::isAtWork)
-                    .ifPresent(taken::add);
-        }
-        return taken;
+    List<LeaseRecord> taken(Wait wait) throws InterruptedException {
+        return held(wait).stream().filter(RecipeKey::isAtWork).toList();
     }
 
-    /** As {@link #taken}, without those whose ttl has provably passed. Their seats are freed. */
-    List<LeaseRecord> alive() throws InterruptedException {
-        List<LeaseRecord> alive = new ArrayList<>();
-        for (LeaseRecord seat : taken()) {
-            if (isAlive(seat)) {
-                alive.add(seat);
-            }
+    /**
+     * As {@link #taken}, and with the seats that somebody holds in passing.
+     *
+     * @throws LeaseUnavailableException also if the time is over
+     */
+    List<LeaseRecord> held(Wait wait) throws InterruptedException {
+        int lastRead = hasGrown ? SeatBlocks.LAST : 1;
+        List<String> front = SeatBlocks.seats(0).mapToObj(slots::key).toList();
+        Map<String, LeaseRecord> found = new HashMap<>(client.inspectAll(
+                Stream.concat(front.stream(), sizeKeys(1, lastRead).stream()).toList()));
+        boolean isGrown = found.containsKey(blocks.key(1));
+        hasGrown = isGrown;
+        if (isGrown && lastRead < SeatBlocks.LAST) {
+            found.putAll(client.inspectAll(sizeKeys(lastRead + 1, SeatBlocks.LAST)));
         }
-        return alive;
+        List<LeaseRecord> open = recordsOf(sizeKeys(1, SeatBlocks.LAST), found)
+                .filter(SeatBlocks::isOpen)
+                .toList();
+        List<LeaseRecord> seats = new ArrayList<>(recordsOf(front, found).toList());
+        Pages back = new Pages(
+                client, slots::key, open.stream().flatMapToInt(size -> SeatBlocks.seats(Slots.numberOf(size.key()))));
+        if (back.hasNext()) {
+            seats.addAll(back.rest(wait).values());
+        }
+        seats.removeIf(seat -> !seat.namesLease());
+        shrinker.consider(
+                open,
+                seats.stream().filter(seat -> !slots.sightings.isSilent(seat)).toList());
+        if (back.hasNext()) {
+            throw wait.timedOut("while the seats of '" + keys.spec().key() + "' were read");
+        }
+        return seats;
     }
 
-    /** Only a grant proves that a holder is gone. The clocks merely choose when that is worth a request. */
-    boolean isAlive(LeaseRecord seat) throws InterruptedException {
-        long now = client.clock().nanoTime();
-        Sighting first = sightings.merge(seat.key(), new Sighting(seat, now), (old, unused) -> old.next(seat, now));
-        boolean isSilent =
-                Duration.ofNanos(now - first.nanos()).compareTo(seat.ttl().dividedBy(SILENT_PART_OF_TTL)) > 0
-                        || seat.expiresAt()
-                                .isBefore(Instant.ofEpochMilli(client.clock().wallMillis()));
-        if (!isSilent) {
-            return true;
-        }
-        Optional<Lease> freed = client.tryAcquire(passing(seat));
-        freed.ifPresent(Lease::close);
-        return freed.isEmpty();
+    private List<String> sizeKeys(int first, int last) {
+        return IntStream.rangeClosed(first, last).mapToObj(blocks::key).toList();
+    }
+
+    private static Stream<LeaseRecord> recordsOf(List<String> keys, Map<String, LeaseRecord> found) {
+        return keys.stream().flatMap(key -> Stream.ofNullable(found.get(key)));
+    }
+
+    /** Reads the seats again, and returns the records that still name the same leases. Those for which no time is left count as unchanged. */
+    List<LeaseRecord> stillTaken(List<LeaseRecord> seats, Wait wait) throws InterruptedException {
+        Map<Integer, LeaseRecord> now =
+                new Pages(client, slots::key, seats.stream().mapToInt(seat -> Slots.numberOf(seat.key()))).rest(wait);
+        return seats.stream()
+                .filter(seat -> now.getOrDefault(Slots.numberOf(seat.key()), seat)
+                        .leaseId()
+                        .equals(seat.leaseId()))
+                .toList();
+    }
+
+    /** Leaves out the seats whose ttl has provably passed, and frees them. */
+    List<LeaseRecord> alive(List<LeaseRecord> seats) throws InterruptedException {
+        return slots.alive(seats);
     }
 
     /** The spec with which to wait until the holder of a seat is gone. */
     LeaseSpec passing(LeaseRecord seat) {
-        return keys.forPassing(
-                Part.SEAT, RecipeKey.parse(seat.key()).orElseThrow().number(), Map.of());
+        return slots.passing(Slots.numberOf(seat.key()));
     }
 }

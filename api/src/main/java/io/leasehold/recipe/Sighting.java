@@ -2,6 +2,7 @@ package io.leasehold.recipe;
 
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,10 +16,13 @@ record Sighting(LeaseRecord record, long nanos) {
 
     /** The same heartbeat keeps its time, whatever else has changed: a waiter that joins extends no lease. */
     Sighting next(LeaseRecord seen, long now) {
-        boolean isSameHeartbeat = seen.leaseId().equals(record.leaseId())
+        return new Sighting(seen, isSameHeartbeat(seen) ? nanos : now);
+    }
+
+    boolean isSameHeartbeat(LeaseRecord seen) {
+        return seen.leaseId().equals(record.leaseId())
                 && seen.beat() == record.beat()
                 && seen.expiresAt().equals(record.expiresAt());
-        return new Sighting(seen, isSameHeartbeat ? nanos : now);
     }
 
     /**
@@ -29,5 +33,10 @@ record Sighting(LeaseRecord record, long nanos) {
         Duration atMost = Durations.max(Duration.ZERO, record.ttl().minusNanos(clock.nanoTime() - nanos));
         Duration published = Duration.between(Instant.ofEpochMilli(clock.wallMillis()), record.expiresAt());
         return published.isNegative() || published.isZero() ? atMost : Durations.min(published, atMost);
+    }
+
+    /** The error of a caller whose time is over while the lease lasts. */
+    LeaseHeldByOtherException refusal(LeaseClock clock) {
+        return new LeaseHeldByOtherException(record, remaining(clock));
     }
 }

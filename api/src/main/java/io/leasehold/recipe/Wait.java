@@ -44,6 +44,22 @@ final class Wait {
         return Durations.max(Duration.ZERO, timeout.minus(passed()));
     }
 
+    /** Whether a call that needs further requests has to end instead. A timeout of zero sets no such limit: it asks for one whole try. */
+    boolean isOver() {
+        return !timeout.isZero() && left().isZero();
+    }
+
+    /** How many requests of that duration may still be sent. */
+    long fits(Duration request) {
+        return timeout.isZero() || request.isZero() ? Long.MAX_VALUE : left().toNanos() / request.toNanos();
+    }
+
+    /** The error of a call that {@link #isOver} before it has met a holder. */
+    LeaseUnavailableException timedOut(String progress) {
+        return new LeaseUnavailableException(
+                "timed out after " + Durations.text(timeout) + ", " + progress + "; nothing is held");
+    }
+
     /** Repeats a step until the time is over while the back end does not answer, or while leases are lost before the application has them. */
     <T> T retrying(Step<T> step) throws InterruptedException {
         for (Duration pause = FIRST_PAUSE; ; pause = pauseAfter(pause)) {

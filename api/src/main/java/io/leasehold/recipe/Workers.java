@@ -1,21 +1,26 @@
 package io.leasehold.recipe;
 
+import io.leasehold.Capability;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
-import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.Watch;
 import io.leasehold.recipe.RecipeKey.Part;
-import java.util.Comparator;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One worker's view of the others, and its share of the partitions. Used by one thread at a time.
+ * One worker's seat, and its view of the others. Used by one thread at a time.
  *
  * <p>At rest, a worker reads two records in each round: the seat of the next worker, and a digest of all workers. Only if either has changed does it read
  * all seats, and it publishes what it has found. So the requests of all workers grow linearly with their number. A wrong view only harms the balance.
+ *
+ * <p>The attributes of a lease are fixed, so a worker that has something new to tell takes another seat.
  */
 final class Workers {
 
@@ -28,66 +33,157 @@ final class Workers {
     private final DerivedKeys keys;
     private final Seats seats;
     private final int count;
+    private final Sightings predecessors;
+
+    /** What the seat is to tell. */
+    private final Map<String, String> attributes = new HashMap<>();
+
     private @Nullable Lease seat;
+    private Map<String, String> told = Map.of();
+    private boolean mayReclaim;
+    private Disagreement disagreement;
+    private Optional<LeaseRecord> doubtful = Optional.empty();
 
-    /** The oldest first. */
-    private List<LeaseRecord> view = List.of();
+    /** Watches read it too. */
+    private volatile WorkerView view = WorkerView.EMPTY;
 
-    private String digest = "";
+    private int rank = -1;
+    private int share;
 
     Workers(LeaseClient client, DerivedKeys keys, int count) {
         this.client = client;
         this.keys = keys;
         this.seats = new Seats(client, keys);
         this.count = count;
+        this.predecessors = new Sightings(client.clock());
+        this.disagreement = new Disagreement(client, keys, count);
+        this.mayReclaim = keys.spec().reclaims();
+        attributes.put(RecipeKey.COUNT, Integer.toString(count));
     }
 
     /**
      * Takes a seat if this worker has none, and brings the view up to date.
      *
      * @return whether the view has changed
-     * @throws CountMismatchException if this worker has no seat, and another one counts on another number
+     * @throws CountMismatchException if this worker has no seat, and a living one counts on another number
      */
     boolean update() throws InterruptedException {
-        String before = digest;
-        if (seat == null || !seat.isHeld()) {
+        String before = view.digest();
+        if (!hasSeat()) {
             join();
+        } else if (!told.equals(attributes)) {
+            changeSeat();
         }
-        keepSeat();
-        Optional<LeaseRecord> published = client.inspect(keys.key(Part.VIEW, 0));
-        String told = published.map(record -> record.attributes().get(DIGEST)).orElse("");
-        // while its key is held, perhaps by a dead worker, nobody can publish a change
-        if (!told.equals(digest) || published.filter(LeaseRecord::namesLease).isPresent() || !isNextOneAlive()) {
-            see(seats.alive());
-            if (!told.equals(digest)
-                    || published.filter(LeaseRecord::namesLease).isPresent()) {
-                publish(digest);
-            }
+        if (hasSeat()) {
+            keepSeat();
+            refresh();
         }
-        return !digest.equals(before);
+        return !view.digest().equals(before);
     }
 
-    /** Sits first and looks second, so of two that disagree at least one sees the other. */
+    private void refresh() throws InterruptedException {
+        Optional<LeaseRecord> published = client.inspect(keys.key(Part.VIEW, 0));
+        String digest = published.map(Workers::digestIn).orElse("");
+        // while its key is held, perhaps by a dead worker, nobody can publish a change
+        boolean isBlocked = published.filter(LeaseRecord::namesLease).isPresent();
+        if (!digest.equals(view.digest()) || isBlocked || predecessor().isPresent() || !isNextOneAlive()) {
+            see(seats.alive(taken()));
+            if (predecessor().filter(this::isTwin).isPresent()) {
+                attributes.put(WorkerView.TWIN, "");
+                changeSeat();
+            }
+            if (!digest.equals(view.digest()) || isBlocked) {
+                publish(view.digest());
+            }
+        }
+    }
+
+    private static String digestIn(LeaseRecord record) {
+        return record.attributes().getOrDefault(DIGEST, "");
+    }
+
+    private Optional<LeaseRecord> predecessor() {
+        return rank < 0 ? Optional.empty() : view.predecessorOf(rank);
+    }
+
+    private boolean isTwin(LeaseRecord older) {
+        return predecessors.showsLife(older)
+                || client.held().stream()
+                        .anyMatch(lease ->
+                                older.leaseId().equals(Optional.of(lease.fence().leaseId())));
+    }
+
+    /** Sits first and looks second, so of two that disagree at least one sees the other. While that one may be alive, this one keeps no seat. */
     private void join() throws InterruptedException {
         leave();
-        Lease taken = seats.take(Map.of(RecipeKey.COUNT, Integer.toString(count)));
-        try {
-            List<LeaseRecord> alive = seats.alive();
-            for (LeaseRecord other : alive) {
-                if (!agrees(other)) {
-                    throw new CountMismatchException(keys.spec().key(), "partitions", count, other);
-                }
-            }
-            seat = taken;
-            see(alive);
-        } catch (InterruptedException | RuntimeException e) {
-            taken.close();
-            throw e;
+        if (doubtful.isPresent() && !isAgreed(taken())) {
+            return;
         }
+        Optional<Lease> reclaimed = mayReclaim ? reclaim() : Optional.empty();
+        mayReclaim = false;
+        attributes.putIfAbsent(WorkerView.SINCE, Long.toString(client.clock().wallMillis()));
+        sit(reclaimed.isPresent() ? reclaimed.get() : seats.take(attributes, oneTry()));
+    }
+
+    private Optional<Lease> reclaim() throws InterruptedException {
+        Optional<LeaseRecord> former = taken().stream().filter(keys::reclaims).findFirst();
+        former.flatMap(WorkerView::since).ifPresent(since -> attributes.put(WorkerView.SINCE, since.toString()));
+        return former.isPresent() ? seats.reclaim(former.get(), attributes) : Optional.empty();
+    }
+
+    private void sit(Lease taken) throws InterruptedException {
+        try {
+            List<LeaseRecord> all = taken();
+            if (isAgreed(all)) {
+                List<LeaseRecord> alive =
+                        seats.alive(all.stream().filter(this::agrees).toList());
+                seat = taken;
+                told = Map.copyOf(attributes);
+                see(alive);
+            }
+        } finally {
+            if (seat == null) {
+                taken.close();
+            }
+        }
+    }
+
+    /** A worker that leaves keeps a seat all the time, so that none with another number starts beside its work. Any other would count twice. */
+    private void changeSeat() throws InterruptedException {
+        if (WorkerView.LEAVING.equals(attributes.get(WorkerView.LIMIT))) {
+            Lease next = seats.take(attributes, oneTry());
+            leave();
+            sit(next);
+        } else {
+            join();
+        }
+    }
+
+    private boolean isAgreed(List<LeaseRecord> all) throws InterruptedException {
+        List<LeaseRecord> others = all.stream().filter(other -> !agrees(other)).toList();
+        doubtful = others.stream().findFirst();
+        doubtful = disagreement.doubt(others, oneTry());
+        if (doubtful.isEmpty()) {
+            disagreement = new Disagreement(client, keys, count);
+        }
+        return doubtful.isEmpty();
+    }
+
+    /** The seat of a worker with another number, which keeps this one out until it is known to be dead. */
+    Optional<LeaseRecord> doubtful() {
+        return doubtful;
     }
 
     private boolean agrees(LeaseRecord worker) {
         return RecipeKey.countIn(worker).orElse(0) == count;
+    }
+
+    private List<LeaseRecord> taken() throws InterruptedException {
+        return seats.taken(oneTry());
+    }
+
+    private Wait oneTry() {
+        return new Wait(client, Duration.ZERO);
     }
 
     /** Says that this worker does not hang. */
@@ -98,66 +194,69 @@ final class Workers {
     }
 
     private void see(List<LeaseRecord> alive) {
-        view = alive.stream()
-                .filter(this::agrees)
-                .sorted(Comparator.comparing(LeaseRecord::acquiredAt).thenComparing(LeaseRecord::key))
-                .toList();
-        long sum = view.stream()
-                .map(worker -> worker.leaseId().orElseThrow())
-                .mapToLong(id -> id.high() ^ id.low())
-                .sum();
-        digest = view.size() + "-" + Long.toHexString(sum);
+        view = WorkerView.of(alive.stream().filter(this::agrees).toList());
+        rank = seat == null ? -1 : view.rankOf(seat.fence().leaseId());
+        share = rank < 0 ? 0 : view.shareOf(rank, count);
     }
 
     private boolean isNextOneAlive() throws InterruptedException {
-        int rank = rank();
-        if (rank < 0 || view.size() == 1) {
+        List<LeaseRecord> all = view.seats();
+        if (rank < 0 || all.size() == 1) {
             return rank == 0;
         }
-        LeaseRecord known = view.get((rank + 1) % view.size());
+        LeaseRecord known = all.get((rank + 1) % all.size());
         Optional<LeaseRecord> now =
                 client.inspect(known.key()).filter(record -> record.leaseId().equals(known.leaseId()));
-        return now.isPresent() && seats.isAlive(now.get());
+        return !seats.alive(now.stream().toList()).isEmpty();
     }
 
     private void publish(String text) throws InterruptedException {
         client.tryAcquire(keys.forPassing(Part.VIEW, 0, Map.of(DIGEST, text))).ifPresent(Lease::close);
     }
 
-    /** Negative if this worker is not in its own view. */
-    private int rank() {
-        Optional<LeaseId> own =
-                Optional.ofNullable(seat).map(lease -> lease.fence().leaseId());
-        return view.stream().map(LeaseRecord::leaseId).toList().indexOf(own);
+    /** Runs the action, which must not block, when the store tells that a worker has gone. Elsewhere the next round finds that out. */
+    Watch onDeparture(Runnable action) {
+        if (!client.traits().capabilities().contains(Capability.PUSH_WATCH)) {
+            return Watch.NONE;
+        }
+        return client.watch(keys.key(Part.VIEW, 0), record -> {
+            if (record.attributes().containsKey(DIGEST) && !record.namesLease() && view.exceeds(digestIn(record))) {
+                action.run();
+            }
+        });
+    }
+
+    /** The next update tells the others that this worker takes no more partitions than these. Empty for no limit. */
+    void limitTo(OptionalInt partitions) {
+        attributes.remove(WorkerView.LIMIT);
+        partitions.ifPresent(limit -> attributes.put(WorkerView.LIMIT, Integer.toString(limit)));
+    }
+
+    /** The next update tells the others to take what this worker gives up. */
+    void beginToLeave() {
+        attributes.put(WorkerView.LIMIT, WorkerView.LEAVING);
     }
 
     boolean hasSeat() {
         return seat != null && seat.isHeld();
     }
 
-    /** The oldest workers get the remainder. So a join only lowers the shares of the others, and a departure only raises them. */
     int share() {
-        int rank = rank();
-        return rank < 0 ? 0 : count / view.size() + (rank < count % view.size() ? 1 : 0);
-    }
-
-    /** Differs between workers, and between the seats of one. */
-    long seed() {
-        return seat == null ? 0 : seat.fence().leaseId().low();
+        return share;
     }
 
     /** Gives the seat up. True if there was one. */
     boolean leave() {
         Lease left = seat;
         seat = null;
-        view = List.of();
+        see(List.of());
         if (left != null) {
             left.close();
         }
         return left != null;
     }
 
-    /** Lets the others read all seats in their next round. */
+    /** Lets the others read all seats. */
     void announceChange() throws InterruptedException {
         publish("");
     }

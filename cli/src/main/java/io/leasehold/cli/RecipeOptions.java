@@ -17,10 +17,15 @@ import picocli.CommandLine.Option;
 final class RecipeOptions {
 
     static final String PERMITS = "--permits";
+    private static final String CHANGING_FROM = "--changing-from";
 
     @Option(names = PERMITS, paramLabel = "N", description = """
-            Let up to N commands run at a time, from 1 to 64. All must name the same N. Default: one, under the lease of KEY.""")
+            Let up to N commands run at a time, from 1 to 1024. All must name the same N. Default: one, under the lease of KEY.""")
     private @Nullable Integer permits;
+
+    @Option(names = CHANGING_FROM, paramLabel = "N", description = """
+            With --permits: accept commands that still name this former number. No more than the larger number run at a time.""")
+    private @Nullable Integer formerPermits;
 
     @Option(names = "--shared", description = """
             Run as a reader: beside other readers, but never beside --exclusive.""")
@@ -34,11 +39,14 @@ final class RecipeOptions {
     void validate(LeaseSpec spec) {
         List<String> given = new ArrayList<>();
         if (permits != null) {
-            if (permits < 1 || permits > Permits.MAX_PERMITS) {
-                throw new IllegalArgumentException(
-                        PERMITS + " is " + permits + "; it must be from 1 to " + Permits.MAX_PERMITS);
-            }
+            requireCount(PERMITS, permits);
             given.add(PERMITS);
+        }
+        if (formerPermits != null) {
+            requireCount(CHANGING_FROM, formerPermits);
+            if (permits == null) {
+                throw new IllegalArgumentException(CHANGING_FROM + " needs " + PERMITS + ", which is the new number");
+            }
         }
         if (isShared) {
             given.add("--shared");
@@ -58,10 +66,19 @@ final class RecipeOptions {
         }
     }
 
+    private static void requireCount(String option, int count) {
+        if (count < 1 || count > Permits.MAX_PERMITS) {
+            throw new IllegalArgumentException(
+                    option + " is " + count + "; it must be from 1 to " + Permits.MAX_PERMITS);
+        }
+    }
+
     /** Blocks for the lease that the options ask for. Empty if they ask for none. */
     Optional<Lease> acquire(LeaseClient client, LeaseSpec spec, Duration timeout) throws InterruptedException {
         if (permits != null) {
-            return Optional.of(Permits.of(client, spec, permits).acquire(timeout));
+            return Optional.of(Permits.of(client, spec, permits)
+                    .changingFrom(formerPermits != null ? formerPermits : permits)
+                    .acquire(timeout));
         } else if (isShared) {
             return Optional.of(ReadWriteLeases.of(client, spec).acquireRead(timeout));
         }

@@ -4,7 +4,6 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
-import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.ScheduledJob;
 import io.leasehold.spring.LeaseSkippedEvent.Reason;
 import java.lang.reflect.Method;
@@ -30,6 +29,7 @@ final class Admission {
     private final Supplier<LeaseSpecs> specs;
     private final Consumer<LeaseSkippedEvent> onSkip;
     private final String instance = UUID.randomUUID().toString();
+    private final KnownPermits permits = new KnownPermits();
 
     /** The scheduled methods of all beans, by the text of their key. */
     private final Map<String, Set<String>> jobs = new ConcurrentHashMap<>();
@@ -127,13 +127,13 @@ final class Admission {
 
         private Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
             return method.hasPermits()
-                    ? Permits.of(client.get(), spec, method.permits()).acquire(timeout)
+                    ? permits.of(client.get(), method, spec).acquire(timeout)
                     : client.get().acquire(spec, timeout);
         }
 
         private CompletableFuture<Lease> acquireAsync() {
             return method.hasPermits()
-                    ? Permits.of(client.get(), spec(), method.permits()).acquireAsync(method.waitFor())
+                    ? permits.of(client.get(), method, spec()).acquireAsync(method.waitFor())
                     : client.get().acquireAsync(spec(), method.waitFor());
         }
 
@@ -149,7 +149,7 @@ final class Admission {
                 job.sharingKey();
             }
             if (method.hasPermits()) {
-                job.permits(method.permits());
+                job.permits(method.permits()).permitsChangingFrom(method.formerPermits());
             }
             // the next firing may come from another schedule, and must find the key free
             boolean knowsNext = !isAlone || method.hasPermits() || !method.hasSeveralCrons();

@@ -59,6 +59,14 @@ public @interface Leased {
     int permits() default 0;
 
     /**
+     * The number of {@link #permits} that the former version of the application has, for the rolling deployment that changes it. While both run, no more
+     * than the larger number of calls run at a time.
+     *
+     * @return 1 to {@value io.leasehold.recipe.Permits#MAX_PERMITS}; 0 if the number does not change
+     */
+    int permitsChangingFrom() default 0;
+
+    /**
      * How long to wait for the key, such as {@code 30s} or {@code PT30S}. Not for cron jobs.
      *
      * @return does not wait if empty

@@ -45,6 +45,7 @@ final class LeasedMethod {
     private final Kind kind;
     private final KeyExpression key;
     private final int permits;
+    private final int formerPermits;
     private final Optional<Duration> waitFor;
     private final Optional<Duration> atLeastFor;
     private final Optional<Duration> atMostFor;
@@ -69,6 +70,7 @@ final class LeasedMethod {
         try {
             this.key = new KeyExpression(values.withProperties(leased.value()), method, beans);
             this.permits = requirePermits(leased.permits(), key);
+            this.formerPermits = requireFormerPermits(leased.permitsChangingFrom(), permits);
             this.waitFor = values.duration("waitFor", leased.waitFor());
             this.atLeastFor = values.duration("atLeastFor", leased.atLeastFor());
             this.atMostFor = values.duration("atMostFor", leased.atMostFor());
@@ -100,6 +102,16 @@ final class LeasedMethod {
             RecipeKey.requireName(key.text());
         }
         return permits;
+    }
+
+    private static int requireFormerPermits(int former, int permits) {
+        if (former < 0 || former > Permits.MAX_PERMITS) {
+            throw new IllegalArgumentException(
+                    "permitsChangingFrom is " + former + "; it must be from 1 to " + Permits.MAX_PERMITS);
+        } else if (former > 0 && permits == 0) {
+            throw new IllegalArgumentException("permitsChangingFrom needs permits, which is the new number");
+        }
+        return former > 0 ? former : permits;
     }
 
     /** Refuses a method that would not keep out the calls of another one, although both name the same key. */
@@ -186,6 +198,11 @@ final class LeasedMethod {
 
     int permits() {
         return permits;
+    }
+
+    /** As {@link #permits()} unless the number changes. */
+    int formerPermits() {
+        return formerPermits;
     }
 
     /** By what a nested call finds the lease that it needs, see {@link LeaseScope#own}. */

@@ -133,23 +133,24 @@ class PermitsInBackgroundTest {
     }
 
     @Test
-    void aCallerWithoutTimeWaitsForOneThatOnlyPassesTheQueue() throws Exception {
-        try (TestLeases leases = TestLeases.open()) {
-            Lease passing = leases.another("first").acquire("name/~permits/queue-0");
-            CompletableFuture<Lease> second =
-                    Permits.of(leases.client(), NAME, 2).acquireAsync(Duration.ZERO);
-            leases.advance(Duration.ofMillis(100));
-            assertThat(second).isNotDone();
-
-            passing.close();
-            leases.advance(Duration.ofSeconds(1));
+    void aCallerWithoutTimeTakesASparePermitAndLeavesOneForTheFirstWaiter() throws Exception {
+        try (TestLeases leases = TestLeases.open();
+                Lease waiter = leases.another("first").acquire("name/~permits/queue-0")) {
+            Permits permits = Permits.of(leases.client(), NAME, 2);
+            CompletableFuture<Lease> second = permits.acquireAsync(Duration.ZERO);
+            leases.advance(Duration.ofMillis(1));
             assertThat(second).isCompletedWithValueMatching(Lease::isHeld);
+
+            CompletableFuture<Lease> third = permits.acquireAsync(Duration.ZERO);
+            leases.advance(Duration.ofMillis(1));
+            assertThatThrownBy(() -> third.getNow(null)).cause().hasMessageContaining(waiter.key());
         }
     }
 
     @Test
     void aWaiterEndsWithItsTimeoutOrItsClientAndLeavesTheQueue() throws Exception {
-        try (Lease only = Permits.of(other, NAME, 1).acquire(LONG)) {
+        try (Lease only = Permits.of(other, NAME.heartbeatPeriod(Duration.ofMillis(20)), 1)
+                .acquire(LONG)) {
             Permits permits = Permits.of(client, NAME, 1);
             assertThatThrownBy(permits.acquireAsync(Duration.ofMillis(100))::get)
                     .hasCauseInstanceOf(LeaseHeldByOtherException.class);

@@ -114,7 +114,8 @@ class RecipesOnThreadsTest {
 
     @Test
     void processesThatDisagreeAboutThePermitsAreToldUntilNoneIsHeld() throws Exception {
-        Lease permit = Permits.of(a, NAME, 3).acquire(LONG);
+        Lease permit =
+                Permits.of(a, NAME.heartbeatPeriod(Duration.ofMillis(20)), 3).acquire(LONG);
         for (int other : List.of(1, 5)) {
             assertThatThrownBy(() -> Permits.of(b, NAME, other).acquire(LONG))
                     .isInstanceOf(CountMismatchException.class)
@@ -233,8 +234,8 @@ class RecipesOnThreadsTest {
     @Test
     void limitsAreChecked() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Permits.of(a, NAME, 65))
-                .withMessageContaining("1 to 64");
+                .isThrownBy(() -> Permits.of(a, NAME, 1_025))
+                .withMessageContaining("1 to 1024");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Partitions.start(a, NAME, 0, new Work()))
                 .withMessageContaining("1 to 4096");

@@ -25,6 +25,11 @@ public final class SimulatedRecipes implements RecipeCode {
     }
 
     @Override
+    public Acquire changingPermits(LeaseClient client, LeaseSpec spec, int count, int formerCount) {
+        return Permits.of(client, spec, count).changingFrom(formerCount)::acquire;
+    }
+
+    @Override
     public Group group(LeaseClient client, LeaseSpec spec) {
         LeaseGroup group = LeaseGroup.of(client, spec);
         return new Group() {

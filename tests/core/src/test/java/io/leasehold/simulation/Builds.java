@@ -74,20 +74,30 @@ final class Builds {
 
     /** The code of a commit, which the clone must have. */
     static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
+        ClientCode code = load(checkOut(commit, OWN, directory), directory);
+        if (commit.startsWith(FIRST_RELEASE)) {
+            OF_FIRST_RELEASE.add(code);
+        }
+        return code;
+    }
+
+    /** The recipes of a commit, for today's client. */
+    static RecipeCode releasedRecipes(String commit, Path directory) throws IOException, InterruptedException {
+        return load(checkOut(commit, RECIPES, directory), directory, RECIPES, SimulatedRecipes.class, RecipeCode.class);
+    }
+
+    private static List<Path> checkOut(String commit, Pattern classes, Path directory)
+            throws IOException, InterruptedException {
         List<Path> files = new ArrayList<>();
         for (String path :
                 git("ls-tree", "-r", "--name-only", commit, SOURCES).lines().toList()) {
             String file = path.substring(SOURCES.length());
             String name = "io.leasehold." + file.replace(".java", "").replace('/', '.');
-            if (OWN.matcher(name).matches() && !file.endsWith("package-info.java")) {
+            if (classes.matcher(name).matches() && !file.endsWith("package-info.java")) {
                 files.add(write(directory, file, git("show", commit + ":" + path)));
             }
         }
-        ClientCode code = load(files, directory);
-        if (commit.startsWith(FIRST_RELEASE)) {
-            OF_FIRST_RELEASE.add(code);
-        }
-        return code;
+        return files;
     }
 
     /** The worlds excuse the known faults of that release. Later releases must pass all checks. */

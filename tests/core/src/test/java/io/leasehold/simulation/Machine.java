@@ -98,6 +98,10 @@ final class Machine implements LeaseClock {
         return !isOff && time.now() >= cutUntil;
     }
 
+    double pausedUntil() {
+        return pausedUntil;
+    }
+
     /** When its last fault ended, or will end. */
     double troubledUntil() {
         return Math.max(steppedAt, Math.max(pausedUntil, cutUntil));

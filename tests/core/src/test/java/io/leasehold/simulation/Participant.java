@@ -17,7 +17,7 @@ import java.util.concurrent.ExecutionException;
 /** A process that uses a recipe. Its client blocks in virtual time, and it can be paused between any two calls of the recipe. */
 final class Participant {
 
-    private static final Set<String> REQUESTS = Set.of("acquire", "tryAcquire", "inspect");
+    private static final Set<String> REQUESTS = Set.of("acquire", "tryAcquire", "inspect", "inspectAll");
 
     final Node node;
     final LeaseClient client;
@@ -47,11 +47,15 @@ final class Participant {
             return join(node.client.acquireAsync((LeaseSpec) with[0], (Duration) with[1]));
         } else if (name.equals("schedule")) {
             return virtual(node.client.schedule((Runnable) with[0], (Duration) with[1]));
-        } else if (name.equals("inspect") && recipes.hasOldReads) {
-            Object now = node.client.inspect((String) with[0]);
+        } else if (name.startsWith("inspect") && recipes.hasOldReads) {
+            Object now = invoke(method, with);
             Object old = oldReads.put(with[0], now);
             return old == null ? now : old;
         }
+        return invoke(method, with);
+    }
+
+    private Object invoke(Method method, Object[] with) throws Throwable {
         try {
             return method.invoke(node.client, with);
         } catch (InvocationTargetException e) {

@@ -2,11 +2,18 @@ package io.leasehold.simulation;
 
 import io.leasehold.Lease;
 import io.leasehold.Lease.LeaseState;
+import io.leasehold.LeaseSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /** Workers that share partitions. Nobody may start on a partition while another one works on it and has not lost its lease. */
@@ -18,8 +25,17 @@ final class PartitionsUse implements RecipeWorld.Use {
     private final List<List<Work>> partitions;
     private final Map<Participant, Runnable> closers = new HashMap<>();
 
-    /** How long {@code onRevoked} takes. */
-    double finishing = 0.05;
+    private final Set<Work> untold = new HashSet<>();
+
+    /** How long {@code onRevoked} takes for each partition. */
+    IntToDoubleFunction finishing = partition -> 0.05;
+
+    Function<Participant, LeaseSpec> specs;
+
+    /** The workers whose {@code onAssigned} throws. */
+    final Set<Participant> failing = new HashSet<>();
+
+    final Map<Participant, Integer> revocations = new HashMap<>();
 
     int assignments;
 
@@ -29,6 +45,7 @@ final class PartitionsUse implements RecipeWorld.Use {
         this.recipes = recipes;
         this.world = recipes.world;
         this.count = count;
+        this.specs = worker -> recipes.spec();
         this.partitions = IntStream.range(0, count)
                 .<List<Work>>mapToObj(any -> new ArrayList<>())
                 .toList();
@@ -36,19 +53,54 @@ final class PartitionsUse implements RecipeWorld.Use {
 
     @Override
     public void run(Participant worker) throws InterruptedException {
-        closers.put(
-                worker,
-                recipes.code.partitions(
-                        worker.client,
-                        recipes.spec(),
-                        count,
-                        (partition, lease) -> assigned(partitions.get(partition), new Work(worker, lease)),
-                        (partition, lease) -> {
-                            worker.pass(finishing);
-                            if (!partitions.get(partition).remove(new Work(worker, lease))) {
-                                world.fail(Check.ERROR, "%s was revoked without an assignment", lease);
-                            }
-                        }));
+        RecipeCode code = recipes.anyCode();
+        BiConsumer<Integer, Lease> onAssigned = (partition, lease) -> {
+            assigned(partitions.get(partition), new Work(worker, lease));
+            if (code.equals(recipes.code)) {
+                requireLossIsTold(new Work(worker, lease));
+            }
+            if (failing.contains(worker)) {
+                throw new IllegalStateException("this worker fails on purpose");
+            }
+        };
+        BiConsumer<Integer, Lease> onRevoked = (partition, lease) -> revoked(partition, new Work(worker, lease));
+        closers.put(worker, code.partitions(worker.client, specs.apply(worker), count, onAssigned, onRevoked));
+    }
+
+    /** A successor can start a margin after the end of the lease. Only a pause of the whole process excuses a later call. */
+    private void requireLossIsTold(Work work) {
+        Machine machine = work.worker.node.machine;
+        untold.add(work);
+        CompletionStage<Void> unused = work.lease.ended().thenRun(() -> {
+            double ended = world.time.now();
+            world.time.after(world.scenario.ttl * LeaseSpec.DEFAULT_MARGIN / 2, () -> {
+                if (untold.contains(work) && !machine.isOff() && machine.pausedUntil() < ended) {
+                    world.fail(Check.UNNOTICED, "the listener has not heard of the end of %s", work.lease);
+                }
+            });
+        });
+    }
+
+    private void revoked(int partition, Work work) {
+        untold.remove(work);
+        revocations.merge(work.worker, 1, Integer::sum);
+        boolean isSlow = !recipes.isCalm && world.chance.of(0.1);
+        if (isSlow) {
+            world.count("slow listeners");
+        }
+        work.worker.pass(
+                isSlow ? world.scenario.ttl * world.chance.between(0.2, 2) : finishing.applyAsDouble(partition));
+        if (!partitions.get(partition).remove(work)) {
+            world.fail(Check.ERROR, "%s was revoked without an assignment", work.lease);
+        }
+    }
+
+    /** How many partitions are at work on that worker. */
+    long ownedBy(Participant worker) {
+        return partitions.stream()
+                .flatMap(List::stream)
+                .filter(work -> work.worker.equals(worker) && work.lease.isHeld())
+                .count();
     }
 
     private void assigned(List<Work> atWork, Work next) {

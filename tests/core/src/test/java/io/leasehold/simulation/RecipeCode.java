@@ -29,6 +29,9 @@ public interface RecipeCode {
 
     Acquire permits(LeaseClient client, LeaseSpec spec, int count);
 
+    /** Not in d1fec402. */
+    Acquire changingPermits(LeaseClient client, LeaseSpec spec, int count, int formerCount);
+
     Group group(LeaseClient client, LeaseSpec spec);
 
     List<Lease> set(LeaseClient client, List<LeaseSpec> specs, Duration timeout) throws InterruptedException;

@@ -80,9 +80,9 @@ class RecipeSchedulesTest {
     @EnumSource
     void permitsWithoutAQueueAreServedOutOfOrder(Notifies notifies, @TempDir Path directory) throws IOException {
         permits = Builds.mutatedRecipes(
-                "recipe/Permits.java",
-                "Lease first = client.acquire(call.inQueue(), call.patienceInQueue()); try { return awaitFreePermit(call); } finally { call.leave(first); }",
-                "try { return awaitFreePermit(call); } finally { call.watches.forEach(Watch::close); }",
+                "recipe/PermitCall.java",
+                "return goOn(ask(keys.forPassing(Part.QUEUE, 0, count.attributes())));",
+                "return rest(Duration.ofMillis(100 + slots.random(900)));",
                 directory);
         serveTenWithTwoPermits(notifies);
         assertThat(served).containsExactlyInAnyOrderElementsOf(TEN).isNotEqualTo(TEN);
@@ -178,7 +178,7 @@ class RecipeSchedulesTest {
         play(() -> {
             recipes.start(use);
             settle(use, 1);
-            use.finishing = Scenario.FOREVER;
+            use.finishing = partition -> Scenario.FOREVER;
             recipes.start(use);
             world.time.pass(7 * scenario.ttl);
             assertThat(world.server.keys("name/~partitions/seat").stream().map(world.server::record))

@@ -6,7 +6,9 @@ import io.leasehold.recipe.SimulatedRecipes;
 import io.leasehold.simulation.RecipeWorld.Use;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -63,36 +65,57 @@ class RecipeSimulationTest {
                 Recipe.READ_WRITE,
                 Check.TWO_HOLDERS,
                 "ReadWriteLeases",
-                "Lease seat = seats.take(Map.of()); boolean isIn = false; try { isIn = !hasWriter();",
-                "boolean isIn = !hasWriter(); Lease seat = seats.take(Map.of()); try {"),
+                "Lease seat = seats.take(Map.of(), wait); boolean isIn = false; try { isIn = !hasWriter();",
+                "boolean isIn = !hasWriter(); Lease seat = seats.take(Map.of(), wait); try {"),
         READER_DOES_NOT_CHECK_ITS_TURN(
                 Recipe.READ_WRITE, Check.TWO_HOLDERS, "ReadWriteLeases", "turn.requireHeld(Duration.ZERO);", ""),
         WRITER_IS_A_PLAIN_LEASE(
                 Recipe.READ_WRITE,
                 Check.TWO_HOLDERS,
                 "ReadWriteLeases",
-                "seats.taken()",
+                "seats.taken(wait)",
                 "java.util.List.<LeaseRecord>of()"),
-        SIZE_NOT_PUBLISHED(Recipe.READ_WRITE, Check.TWO_HOLDERS, "Seats", "if (doublings == 0 ||", "if (true ||"),
+        SIZE_NOT_PUBLISHED(
+                Recipe.READ_WRITE,
+                Check.TWO_HOLDERS,
+                "SeatBlocks",
+                "if (block == 0) { return; }",
+                "if (true) { return; }"),
         SIZE_CAN_BE_FORGOTTEN(
                 Recipe.GROUP, Check.UNNOTICED, "Seats", "seat.token().term());", "seat.token().term() - 1);"),
-        SEARCH_STOPS_AT_A_MISSING_SEAT(
+        BLOCK_CLOSED_WITHOUT_RAISING_ITS_SEATS(
                 Recipe.GROUP,
                 Check.UNNOTICED,
-                "Seats",
-                "seat < FIRST << doublings;",
-                "seat < FIRST << doublings && client.inspect(keys.key(Part.SEAT, seat)).isPresent();"),
+                "SeatShrinker",
+                "if (!isBlockRead) {",
+                "if (findUnraised(block, term)) { blocks.close(block, term); return false; } else if (!isBlockRead) {"),
+        CLOSED_BLOCK_STAYS_CLOSED(
+                Recipe.GROUP,
+                Check.UNNOTICED,
+                "SeatBlocks",
+                "if (found.filter(size -> size.term() > below).isPresent()) {",
+                "if (found.filter(size -> !isOpen(size) || size.term() > below).isPresent()) {"),
         ONE_PERMIT_TOO_MANY(
-                Recipe.PERMITS, Check.TWO_HOLDERS, "Permits", "slots.take(0, count,", "slots.take(0, count + 1,"),
+                Recipe.PERMITS,
+                Check.TWO_HOLDERS,
+                "PermitCall",
+                "slots.recentFirst(count.own())",
+                "slots.recentFirst(count.larger() + 1)"),
         SET_IN_THE_ORDER_OF_THE_CALLER(
                 Recipe.SETS, Check.RECOVERY, "LeaseSet", ".sorted(Comparator.comparing(LeaseSpec::key))", ""),
         SET_NOT_CHECKED_IN_THE_END(Recipe.SETS, Check.LOSS, "LeaseSet", "set.requireHeld(Duration.ZERO);", ""),
         PARTITION_RELEASED_BEFORE_ITS_WORK_ENDS(
                 Recipe.PARTITIONS,
                 Check.TWO_HOLDERS,
-                "Partitions",
+                "PartitionWork",
                 "listener.onRevoked(partition, lease);",
                 "lease.close(); listener.onRevoked(partition, lease);"),
+        LOSS_TOLD_BY_THE_NEXT_ROUND(
+                Recipe.PARTITIONS,
+                Check.UNNOTICED,
+                "Assignments",
+                "revoke(assignment, callbacks::later));  callbacks.now",
+                "client.schedule(() -> revoke(assignment, callbacks::later), spec.ttl().dividedBy(2))); callbacks.now"),
         NOBODY_WATCHES_THE_NEXT_WORKER(Recipe.PARTITIONS, Check.RECOVERY, "Workers", "|| !isNextOneAlive()", "");
 
         final Recipe recipe;
@@ -124,6 +147,18 @@ class RecipeSimulationTest {
         System.out.printf("%s, %d seeds from %d: %s%n", recipe, SEEDS, FIRST_SEED, seeds.counts);
         if (SEEDS >= 10) {
             assertThat(seeds.counts).containsKeys("crashes", "pauses between calls", "raised terms", "records deleted");
+        }
+    }
+
+    @Test
+    void recipesOfTheReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
+        Optional<RecipeCode> released = Optional.of(Builds.releasedRecipes("d1fec402", directory));
+        for (Recipe recipe : EnumSet.complementOf(EnumSet.of(Recipe.SETS))) {
+            Seeds seeds = Seeds.play(
+                    FIRST_SEED,
+                    SEEDS,
+                    seed -> play(recipe, seed, new SimulatedRecipes(), recipes -> recipes.released = released));
+            assertThat(seeds.failed).as("failed seeds of %s", recipe).isEmpty();
         }
     }
 

@@ -60,6 +60,25 @@ final class RecipeUses {
                     .map(Map.Entry::getValue);
         }
 
+        /** Now and then many more seats, of which the last one is kept. So the seats grow and shrink while somebody sits at the back. */
+        List<Lease> burst(Lease first, RecipeCode.Acquire more) throws InterruptedException {
+            if (recipes.isCalm || !world.chance.of(0.05 * world.scenario.work)) {
+                return List.of(first);
+            }
+            world.count("bursts");
+            List<Lease> all = new ArrayList<>(List.of(first));
+            try {
+                for (double size = world.chance.among(5, 9, 17); all.size() < size; ) {
+                    all.add(more.acquire(Duration.ZERO));
+                }
+            } catch (LeaseException e) {
+                world.count("refusals");
+            }
+            Lease last = all.remove(all.size() - 1);
+            all.forEach(Lease::releaseAsync);
+            return List.of(last);
+        }
+
         void work(Participant process, List<Lease> leases, String purpose, Runnable check) {
             leases.forEach(lease -> holds.put(lease, purpose.isEmpty() ? lease.key() : purpose));
             check.run();
@@ -85,11 +104,12 @@ final class RecipeUses {
         return new Turns(recipes) {
             @Override
             Turn open(Participant process) {
-                RecipeCode.ReadWrite leases = recipes.code.readWrite(process.client, recipes.spec());
+                RecipeCode.ReadWrite leases = recipes.anyCode().readWrite(process.client, recipes.spec());
                 return timeout -> {
                     boolean writes = world.chance.of(0.15);
                     Lease lease = (writes ? leases.write() : leases.read()).acquire(timeout);
-                    work(process, List.of(lease), writes ? "writer" : "reader", () -> {
+                    List<Lease> burst = writes ? List.of(lease) : burst(lease, leases.read());
+                    work(process, burst, writes ? "writer" : "reader", () -> {
                         List<String> all = held().toList();
                         if (all.size() > 1 && all.contains("writer")) {
                             world.fail(Check.TWO_HOLDERS, "%s hold at one time", all);
@@ -100,15 +120,21 @@ final class RecipeUses {
         };
     }
 
+    /** In half of the worlds, some processes are changing to another number. */
     static Use permits(RecipeWorld recipes) {
-        int count = (int) recipes.world.chance.among(1, 2, 3);
+        Chance chance = recipes.world.chance;
+        int former = (int) chance.among(1, 2, 3, 4);
+        int next = chance.of(0.5) ? former : (int) chance.among(1, 2, 5, 9);
+        int most = Math.max(former, next);
         return new Turns(recipes) {
             @Override
             Turn open(Participant process) {
-                RecipeCode.Acquire permits = recipes.code.permits(process.client, recipes.spec(), count);
+                RecipeCode.Acquire permits = chance.of(0.5)
+                        ? recipes.anyCode().permits(process.client, recipes.spec(), former)
+                        : recipes.code.changingPermits(process.client, recipes.spec(), next, former);
                 return timeout -> work(process, List.of(permits.acquire(timeout)), "", () -> {
-                    if (held().count() > count) {
-                        world.fail(Check.TWO_HOLDERS, "%s of %d permits are held", held().toList(), count);
+                    if (held().count() > most) {
+                        world.fail(Check.TWO_HOLDERS, "%s of %d permits are held", held().toList(), most);
                     }
                 });
             }
@@ -156,11 +182,10 @@ final class RecipeUses {
 
             @Override
             Turn open(Participant process) {
-                RecipeCode.Group group = recipes.code.group(process.client, recipes.spec());
+                RecipeCode.Group group = recipes.anyCode().group(process.client, recipes.spec());
                 return timeout -> {
-                    try (Lease member = group.join(Map.of("name", process.node.machine.name))) {
-                        work(process, List.of(member), process.node.machine.name, () -> list(group));
-                    }
+                    RecipeCode.Acquire join = any -> group.join(Map.of("name", process.node.machine.name));
+                    work(process, burst(join.acquire(timeout), join), process.node.machine.name, () -> list(group));
                 };
             }
 

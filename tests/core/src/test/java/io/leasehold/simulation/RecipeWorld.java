@@ -7,6 +7,7 @@ import io.leasehold.simulation.Scenario.Notifies;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -19,6 +20,10 @@ final class RecipeWorld {
     final RecipeCode code;
     final LeaseSpec spec;
     final List<Participant> participants = new ArrayList<>();
+
+    /** The recipes of a release, which some of the processes run. */
+    Optional<RecipeCode> released = Optional.empty();
+
     double pausesBetweenCalls;
     boolean hasOldReads;
     boolean isCalm = true;
@@ -49,12 +54,17 @@ final class RecipeWorld {
         scenario.refusalsShowRecord = scenario.notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.5);
         scenario.clients = (int) chance.among(3, 6, 10);
         scenario.ttl = 6;
-        scenario.roundTrip = chance.among(0.002, 0.02);
+        scenario.roundTrip = chance.among(0.002, 0.01, 0.02);
         scenario.work = chance.among(0.2, 1, 4);
         scenario.shareFrom = (int) chance.among(8, 1);
         scenario.clockOffset = chance.among(0, 0, 7_200);
         scenario.clockDrift = chance.among(0, 0.08);
         return new RecipeWorld(scenario, chance, code);
+    }
+
+    /** The build of a process that starts. */
+    RecipeCode anyCode() {
+        return released.filter(any -> world.chance.of(0.5)).orElse(code);
     }
 
     /** The specs name no term, and follow the lowest one. Some processes say that the name is short-lived. */
