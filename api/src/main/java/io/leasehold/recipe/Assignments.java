@@ -223,16 +223,19 @@ final class Assignments {
         return !isStopping && !hasEnded;
     }
 
-    /** Whether work has failed since the last call, or the work of a lost partition does not end. This worker cannot take that one again. */
+    /** Whether work has failed since the last call. */
     synchronized boolean takeFailure() {
-        boolean isFailing = hasFailed
-                || all.values().stream()
-                        .anyMatch(assignment -> assignment.revoked != null
-                                && assignment.revoked.isOver()
-                                && !assignment.lease.isHeld());
+        boolean hadFailed = hasFailed;
         hasEnded = false;
         hasFailed = false;
-        return isFailing;
+        return hadFailed;
+    }
+
+    /** Whether the work of a lost partition has gone on for a ttl. This worker cannot take that one again, so another has to. */
+    synchronized boolean isStuck() {
+        return all.values().stream()
+                .anyMatch(assignment ->
+                        assignment.revoked != null && assignment.revoked.isOver() && !assignment.lease.isHeld());
     }
 
     /** Whether this thread is in a callback or a task, which the end of the worker waits for. */

@@ -8,6 +8,7 @@ import io.leasehold.recipe.RecipeKey.Part;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** Brings the partitions of one worker to its share, round by round. Used by one thread at a time. */
@@ -52,7 +53,7 @@ final class Balancer {
         if (assignments.takeFailure()) {
             fitness.failed(assignments.size());
         }
-        workers.limitTo(fitness.limit());
+        workers.limitTo(assignments.isStuck() ? OptionalInt.of(assignments.size()) : fitness.limit());
         int formerShare = workers.share();
         boolean hasChanged = workers.update();
         for (int excess = assignments.size() - workers.share();

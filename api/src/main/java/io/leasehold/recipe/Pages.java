@@ -12,8 +12,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Reads numbered keys in batches. The batches grow, so that a search that ends early reads little. None is larger than the time that is left seems to
- * allow, because a store may need a request for each key. Used by one thread at a time.
+ * Reads numbered keys in batches. The batches grow, so that a search that ends early reads little. None should take more than half of the time that is
+ * left, because a store may need a request for each key. Used by one thread at a time.
  */
 final class Pages {
 
@@ -57,7 +57,7 @@ final class Pages {
      * @return a record for each number, also if its key was never used
      */
     Map<Integer, LeaseRecord> next(Wait wait, Collection<Integer> again) throws InterruptedException {
-        long most = Math.min(size, Math.max(SMALLEST, wait.fits(timePerKey)));
+        long most = Math.min(size, Math.max(SMALLEST, wait.fits(timePerKey) / 2));
         Map<Integer, String> keys = new LinkedHashMap<>();
         again.forEach(number -> keys.put(number, keyOf.apply(number)));
         for (int added = 0; added < most && numbers.hasNext(); added++) {

@@ -105,7 +105,7 @@ final class PermitCall implements SteppedAcquire {
         } else if (doubt.isPresent()) {
             return rest(doubt.get());
         }
-        return wait.left().isZero() && spared == 0 ? tryLast() : joinQueue(queue);
+        return wait.left().isZero() && spared == 0 ? endSearch() : joinQueue(queue);
     }
 
     private LeaseRecord readQueue() throws InterruptedException {
@@ -151,9 +151,13 @@ final class PermitCall implements SteppedAcquire {
         return goOn(ask(keys.forPassing(Part.QUEUE, 0, count.attributes())));
     }
 
+    private Optional<Lease> endSearch() throws InterruptedException {
+        firstToEnd.ifPresent(this::refuseIfLate);
+        return tryLast();
+    }
+
     /** Asks once more for the permit that should end first. The client stays for it if the spec says so, and otherwise tells who holds it. */
     private Optional<Lease> tryLast() throws InterruptedException {
-        firstToEnd.ifPresent(this::refuseIfLate);
         int number = Optional.ofNullable(watches)
                 .flatMap(PermitWatches::nextFree)
                 .or(() -> firstToEnd.map(permit -> Slots.numberOf(permit.key())))
@@ -163,9 +167,9 @@ final class PermitCall implements SteppedAcquire {
         return goOn(ask(forWork(number)));
     }
 
-    /** A newcomer whose requests have taken all its time sends no further one. */
+    /** A call whose requests have taken all its time sends no further one. */
     private void refuseIfLate(LeaseRecord held) {
-        if (wait.isOver() && watches == null && !keys.spec().waitsOutDeadHolder() && !slots.mayBeTakenOver(held)) {
+        if (wait.isOver() && !keys.spec().waitsOutDeadHolder() && !slots.mayBeTakenOver(held)) {
             throw slots.sightings.see(held).refusal(client.clock());
         }
     }
@@ -261,7 +265,7 @@ final class PermitCall implements SteppedAcquire {
         }
         Duration doubt = countCheck.meet(search.held()).orElse(Wait.FOREVER);
         if (wait.left().isZero()) {
-            return tryLast();
+            return endSearch();
         }
         firstToEnd.ifPresent(keys.spec().onHeldByOther());
         return rest(Durations.min(Durations.min(watches.beginPause(), doubt), wait.left()));

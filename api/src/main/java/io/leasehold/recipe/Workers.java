@@ -47,6 +47,9 @@ final class Workers {
     /** Watches read it too. */
     private volatile WorkerView view = WorkerView.EMPTY;
 
+    /** The record with the digest, as a watch has shown it last. If it agrees with the view, that saves a read. */
+    private volatile Optional<LeaseRecord> watched = Optional.empty();
+
     private int rank = -1;
     private int share;
 
@@ -82,7 +85,9 @@ final class Workers {
     }
 
     private void refresh() throws InterruptedException {
-        Optional<LeaseRecord> published = client.inspect(keys.key(Part.VIEW, 0));
+        Optional<LeaseRecord> published = watched.filter(
+                record -> !record.namesLease() && digestIn(record).equals(view.digest()));
+        published = published.isPresent() ? published : client.inspect(keys.key(Part.VIEW, 0));
         String digest = published.map(Workers::digestIn).orElse("");
         // while its key is held, perhaps by a dead worker, nobody can publish a change
         boolean isBlocked = published.filter(LeaseRecord::namesLease).isPresent();
@@ -220,6 +225,7 @@ final class Workers {
             return Watch.NONE;
         }
         return client.watch(keys.key(Part.VIEW, 0), record -> {
+            watched = Optional.of(record);
             if (record.attributes().containsKey(DIGEST) && !record.namesLease() && view.exceeds(digestIn(record))) {
                 action.run();
             }

@@ -33,7 +33,7 @@ record RecipeBenchmarks(Sampler sampler) {
     /** Runs all workloads, if another library has such locks on that server. */
     static void all(SuiteRun run, String uri) throws InterruptedException {
         RecipeBenchmarks recipes = new RecipeBenchmarks(run.sampler());
-        List<Contender> permits = RecipeContenders.permits(uri);
+        List<Contender> permits = RecipeContenders.permits(uri, PERMITS);
         if (!permits.isEmpty()) {
             run.measure(FREE_PERMIT, () -> recipes.free(FREE_PERMIT, permits, LockClient::library));
             run.measure(CONTENDED_PERMITS, () -> recipes.contendedPermits(permits));
@@ -44,6 +44,7 @@ record RecipeBenchmarks(Sampler sampler) {
             run.measure(FREE_WRITE, () -> recipes.free(FREE_WRITE, readWrite, LockClient::library));
             run.measure(CONTENDED_READ_WRITE, () -> recipes.contendedReadWrite(readWrite));
         }
+        RecipeBursts.all(run, uri);
     }
 
     private static Acquire reader(LockClient client) {

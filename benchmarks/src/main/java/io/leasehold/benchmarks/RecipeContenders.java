@@ -28,11 +28,11 @@ final class RecipeContenders {
 
     private RecipeContenders() {}
 
-    /** Clients whose {@code acquire} takes one of {@value #PERMITS} permits, Leasehold first. Empty if no other library has permits on that server. */
-    static List<Contender> permits(String uri) {
+    /** Clients whose {@code acquire} takes one of so many permits, Leasehold first. Empty if no other library has permits on that server. */
+    static List<Contender> permits(String uri, int count) {
         return switch (Contender.scheme(uri)) {
-            case "redis" -> List.of(ourPermits(uri), redissonPermits(uri));
-            case "zookeeper" -> List.of(ourPermits(uri), curatorPermits(uri));
+            case "redis" -> List.of(ourPermits(uri, count), redissonPermits(uri, count));
+            case "zookeeper" -> List.of(ourPermits(uri, count), curatorPermits(uri, count));
             default -> List.of();
         };
     }
@@ -46,22 +46,22 @@ final class RecipeContenders {
         };
     }
 
-    private static Contender ourPermits(String uri) {
+    private static Contender ourPermits(String uri, int count) {
         return new Contender("leasehold", Role.OURS, uri, true, ttl -> {
             LeaseClient client = LeaseClient.open(uri);
             Function<String, Permits> permits =
-                    oncePerName(name -> Permits.of(client, LeaseSpec.of(name).ttl(ttl), PERMITS));
+                    oncePerName(name -> Permits.of(client, LeaseSpec.of(name).ttl(ttl), count));
             return new LockClient(name -> permits.apply(name).acquire()::release, client::close);
         });
     }
 
     /** A permit ends after the ttl. Redisson does not keep it alive. */
-    private static Contender redissonPermits(String uri) {
+    private static Contender redissonPermits(String uri, int count) {
         return Contender.rival("Redisson", Redisson.class, "RPermitExpirableSemaphore", uri, ttl -> {
             RedissonClient client = Rivals.redissonClient(uri, ttl);
             Function<String, RPermitExpirableSemaphore> semaphores = oncePerName(name -> {
                 RPermitExpirableSemaphore semaphore = client.getPermitExpirableSemaphore(name);
-                boolean unused = semaphore.trySetPermits(PERMITS);
+                boolean unused = semaphore.trySetPermits(count);
                 return semaphore;
             });
             return new LockClient(
@@ -74,11 +74,11 @@ final class RecipeContenders {
         });
     }
 
-    private static Contender curatorPermits(String uri) {
+    private static Contender curatorPermits(String uri, int count) {
         return Contender.rival("Curator", InterProcessSemaphoreV2.class, "InterProcessSemaphoreV2", uri, ttl -> {
             CuratorFramework client = BareDrivers.zooKeeperClient(uri, ttl);
             Function<String, InterProcessSemaphoreV2> semaphores =
-                    oncePerName(name -> new InterProcessSemaphoreV2(client, "/" + name, PERMITS));
+                    oncePerName(name -> new InterProcessSemaphoreV2(client, "/" + name, count));
             return new LockClient(name -> semaphores.apply(name).acquire()::close, client);
         });
     }

@@ -110,6 +110,8 @@ class ExecRecipesProcessTest {
                 .startsWith("leasehold: 'démo 1' has 3 permits here, but 2 for ")
                 .hasLineCount(1);
 
+        assertThat(exec("--permits 3 --changing-from 2", "exit 5").exitCode()).isEqualTo(5);
+
         RunningCommand third = exec("--permits 2 --wait forever", "exit 7");
         awaitRow("2 of 2 held, 1 waiting");
         go();

@@ -215,8 +215,10 @@ class RecipeCommandsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--permits 0 k|--permits is 0; it must be from 1 to 64",
-                "--permits 65 k|--permits is 65; it must be from 1 to 64",
+                "--permits 0 k|--permits is 0; it must be from 1 to 1024",
+                "--permits 1025 k|--permits is 1025; it must be from 1 to 1024",
+                "--permits 2 --changing-from 0 k|--changing-from is 0; it must be from 1 to 1024",
+                "--changing-from 2 k|--changing-from needs --permits",
                 "--permits many k|'many'",
                 "--permits 2 --shared k|--permits and --shared exclude each other",
                 "--shared --exclusive k|--shared and --exclusive exclude each other",

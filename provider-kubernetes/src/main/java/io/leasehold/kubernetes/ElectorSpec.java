@@ -65,6 +65,11 @@ record ElectorSpec(String holder, Duration duration, Instant acquired, Instant r
                 .orElse("");
     }
 
+    /** The holder of the record's last lease, as {@code holderIdentity} has named it. */
+    static String identityOf(LeaseRecord record) {
+        return record.holder().map(holder -> OURS + holder.text()).orElse("");
+    }
+
     static boolean namesOtherElector(LeaseRecord record) {
         return record.leaseId().filter(id -> id.high() == OTHER_ELECTOR).isPresent();
     }

@@ -43,6 +43,7 @@ final class KubernetesRecordStore implements RecordStore {
     private final ParallelRequests reads =
             new ParallelRequests(PARALLEL_READS, "leasehold-kubernetes-read", LeaseClock.system());
     private final AtomicLong highestRevision = new AtomicLong(1);
+    private final Transitions transitions = new Transitions();
 
     KubernetesRecordStore(ApiServer server) {
         this.server = server;
@@ -111,7 +112,9 @@ final class KubernetesRecordStore implements RecordStore {
                             + ", an elector that would not notice a revocation; stop that process instead");
         }
         boolean isNew = expected.equals(Version.ABSENT);
-        JsonNode lease = LeaseObject.of(key, expected, record).json();
+        LeaseObject next = LeaseObject.of(key, expected, record);
+        transitions.after(key, expected, record).ifPresent(next::countTransitions);
+        JsonNode lease = next.json();
         Request request = isNew ? Request.of("POST", server.leases(), lease) : Request.of("PATCH", pathOf(key), lease);
         return leaseOf(server.send(request, within(timeout)), isNew ? "create" : "patch", key)
                 .map(written -> Written.as(written.version()))
@@ -142,6 +145,7 @@ final class KubernetesRecordStore implements RecordStore {
     private LeaseObject noted(JsonNode json) {
         LeaseObject lease = new LeaseObject(json);
         highestRevision.accumulateAndGet(lease.revision(), Math::max);
+        transitions.note(lease);
         return lease;
     }
 

@@ -10,6 +10,7 @@ import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.KeyNames;
+import java.time.DateTimeException;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -25,6 +26,7 @@ record LeaseObject(JsonNode json) {
     /** Differs in each write. The server gives a write that changes nothing no new version. */
     private static final String REPLACES = "leasehold.io/replaces";
 
+    private static final String TRANSITIONS = "leaseTransitions";
     private static final String HASHED = "lh--";
     private static final int LONGEST_NAME = 253;
     private static final int LONGEST_HASHED_NAME = 80;
@@ -60,10 +62,31 @@ record LeaseObject(JsonNode json) {
         if (!ElectorSpec.namesOtherElector(record)) {
             ObjectNode spec = ElectorSpec.write(record, lease.putObject("spec"));
             if (isNew) {
-                spec.put("leaseTransitions", 0); // other electors count on from here
+                spec.put(TRANSITIONS, 0); // other electors count on from here
             }
         }
         return new LeaseObject(lease);
+    }
+
+    /** Sets {@code spec.leaseTransitions}, unless the spec is another elector's. */
+    void countTransitions(int transitions) {
+        if (json.path("spec") instanceof ObjectNode spec) {
+            spec.put(TRANSITIONS, transitions);
+        }
+    }
+
+    int transitions() {
+        return json.path("spec").path(TRANSITIONS).asInt(0);
+    }
+
+    /** Who holds the Lease or held it last. Empty if that was another elector, or cannot be read. */
+    String lastHolder() {
+        try {
+            LeaseRecord record = record(key());
+            return spec().repeats(record) ? ElectorSpec.identityOf(record) : "";
+        } catch (InvalidLeaseRecordException | DateTimeException e) {
+            return ""; // whoever needs the record reports it
+        }
     }
 
     String name() {

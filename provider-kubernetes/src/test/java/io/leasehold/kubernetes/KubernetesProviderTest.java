@@ -79,6 +79,27 @@ class KubernetesProviderTest {
     }
 
     @Test
+    void eachChangeOfTheHolderCountsAsATransition() throws Exception {
+        try (LeaseClient one = LeaseClient.open(namespace.uri());
+                LeaseClient other = LeaseClient.open(namespace.uri())) {
+            for (LeaseClient leader : List.of(one, other, other, one)) {
+                leader.acquire("job", LONG).release();
+            }
+            assertThat(namespace.lease("job").at("/spec/leaseTransitions").asInt())
+                    .isEqualTo(2);
+
+            Lease held = one.acquire(LeaseSpec.of("job").ttl(DAY), LONG);
+            CompletableFuture<Lease> waiter = other.acquireAsync("job", LONG);
+            await().atMost(LONG)
+                    .until(() -> !one.inspect("job").orElseThrow().queue().isEmpty());
+            held.release();
+            waiter.get().release();
+            assertThat(namespace.lease("job").at("/spec/leaseTransitions").asInt())
+                    .isEqualTo(3);
+        }
+    }
+
+    @Test
     void inAPodTheSchemeIsTheWholeConfigurationAndKubectlShowsTheHolder(@TempDir Path account) throws Exception {
         Files.writeString(account.resolve("namespace"), namespace.name);
         Files.copy(namespace.token(), account.resolve("token"));

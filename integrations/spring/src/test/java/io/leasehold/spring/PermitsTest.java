@@ -23,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
@@ -265,7 +266,7 @@ class PermitsTest {
     }
 
     static class TooMany {
-        @Leased(value = "k", permits = 65)
+        @Leased(value = "k", permits = 1_025)
         void run() {}
     }
 
@@ -289,10 +290,46 @@ class PermitsTest {
         void run() {}
     }
 
+    static class Changing {
+        @Leased(value = "k", permits = 3, permitsChangingFrom = 2)
+        int number(Lease lease) {
+            return Permits.numberOf(lease);
+        }
+    }
+
+    @Test
+    void aNewVersionWithMorePermitsRunsBesideTheOldOne() throws Exception {
+        try (Lease one = elsewhere.acquire(PATIENCE);
+                Lease two = elsewhere.acquire(PATIENCE)) {
+            assertThat(start(Changing.class).number(null)).isEqualTo(2);
+            assertThat(taken()).containsExactlyInAnyOrder(one.key(), two.key());
+        }
+    }
+
+    static class Many {
+        @Leased(value = "k", permits = 1_000)
+        String key(Lease lease) {
+            return lease.key();
+        }
+    }
+
+    @Test
+    void eachCallTakesThePermitThatTheLastOneHasReleased() {
+        Many many = start(Many.class);
+        assertThat(Stream.generate(() -> many.key(null)).limit(20).distinct()).hasSize(1);
+    }
+
+    static class ChangingWithoutPermits {
+        @Leased(value = "k", permitsChangingFrom = 2)
+        void run() {}
+    }
+
     @Test
     void anApplicationWithWrongPermitsDoesNotStart() {
+        assertThatThrownBy(() -> start(ChangingWithoutPermits.class))
+                .hasStackTraceContaining("permitsChangingFrom needs permits");
         assertThatThrownBy(() -> start(TooMany.class))
-                .hasStackTraceContaining("permits is 65; it must be from 1 to 64");
+                .hasStackTraceContaining("permits is 1025; it must be from 1 to 1024");
         assertThatThrownBy(() -> start(Negative.class)).hasStackTraceContaining("permits is -1");
         assertThatThrownBy(() -> Instance.of(
                         backEnd,

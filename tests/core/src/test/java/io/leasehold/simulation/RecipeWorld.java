@@ -39,7 +39,11 @@ final class RecipeWorld {
     }
 
     RecipeWorld(Scenario scenario, Chance chance, RecipeCode code) {
-        this.world = new World(scenario, chance, List.of(Builds.TODAY));
+        this(scenario, chance, code, Builds.TODAY);
+    }
+
+    RecipeWorld(Scenario scenario, Chance chance, RecipeCode code, ClientCode client) {
+        this.world = new World(scenario, chance, List.of(client));
         this.code = code;
         world.progress.disturb(Scenario.FOREVER); // its bounds are those of a single key
         this.spec = LeaseSpec.of("name").ttl(VirtualTime.seconds(scenario.ttl));
@@ -72,7 +76,8 @@ final class RecipeWorld {
         return world.chance.of(0.3) ? spec.shortLived() : spec;
     }
 
-    Participant start(Use use) {
+    /** A process that does nothing by itself. */
+    Participant start() {
         Scenario scenario = world.scenario;
         Machine machine = new Machine(
                 world.time,
@@ -82,7 +87,12 @@ final class RecipeWorld {
                 scenario.clockOffset * world.chance.among(-1, 0, 1));
         Participant process = new Participant(this, new Node(world, machine, builder -> builder));
         participants.add(process);
-        machine.task(world.chance.between(0, 0.2), () -> {
+        return process;
+    }
+
+    Participant start(Use use) {
+        Participant process = start();
+        process.node.machine.task(world.chance.between(0, 0.2), () -> {
             try {
                 use.run(process);
             } catch (InterruptedException e) {

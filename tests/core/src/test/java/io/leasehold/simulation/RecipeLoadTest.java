@@ -1,0 +1,285 @@
+package io.leasehold.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.CountMismatchException;
+import io.leasehold.recipe.LeaseSet;
+import io.leasehold.recipe.Permits;
+import io.leasehold.recipe.ReadWriteLeases;
+import io.leasehold.recipe.SimulatedRecipes;
+import io.leasehold.simulation.RecipeCode.Acquire;
+import io.leasehold.simulation.Scenario.Notifies;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The timeouts, the idle permits and the requests of permits, read-write leases and sets under load, with round trips of 10 ms. */
+class RecipeLoadTest {
+
+    private static final double ROUND_TRIP = 0.01;
+
+    /** The network varies each way. */
+    private static final double ONE_REQUEST = 2 * ROUND_TRIP;
+
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final Scenario scenario = new Scenario();
+    private final RecipeWorld recipes = new RecipeWorld(scenario, new Chance(1), new SimulatedRecipes());
+    private final World world = recipes.world;
+    private final LeaseSpec spec = recipes.spec;
+    private final List<Double> waits = new ArrayList<>();
+    private double worked;
+
+    private interface Script {
+        void run() throws Exception;
+    }
+
+    private void play(Script script) {
+        scenario.roundTrip = ROUND_TRIP;
+        assertThat(world.play(() -> run(script)).failures).isEmpty();
+    }
+
+    private static void run(Script script) {
+        try {
+            script.run();
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static List<Lease> take(int times, Acquire acquire) throws InterruptedException {
+        List<Lease> all = new ArrayList<>();
+        while (all.size() < times) {
+            all.add(acquire.acquire(HOUR));
+        }
+        return all;
+    }
+
+    /** Makes a call that may be refused, and closes what it gives. Returns the seconds until its answer. */
+    private double secondsOf(Callable<AutoCloseable> call) throws Exception {
+        double start = world.time.now();
+        try (AutoCloseable unused = call.call()) {
+            return world.time.now() - start;
+        } catch (LeaseException e) {
+            return world.time.now() - start;
+        }
+    }
+
+    private long requestsOf(Script script) throws Exception {
+        long before = world.server.requests;
+        script.run();
+        return world.server.requests - before;
+    }
+
+    private void call(Participant process, Permits permits, int times, double work) {
+        process.node.machine.task(
+                0,
+                () -> run(() -> {
+                    for (int i = 0; i < times; i++) {
+                        double asked = world.time.now();
+                        Lease permit = permits.acquire(HOUR);
+                        waits.add(world.time.now() - asked);
+                        double time = world.chance.between(0.5, 1.5) * work;
+                        process.pass(time);
+                        worked += time;
+                        permit.close();
+                    }
+                }));
+    }
+
+    /** How many permits are in use on average. */
+    private double measure(double seconds) {
+        worked = 0;
+        waits.clear();
+        world.time.pass(seconds);
+        return worked / seconds;
+    }
+
+    private void spread(List<Participant> processes, List<Permits> permits, int callers, int times, double work) {
+        for (int i = 0; i < callers; i++) {
+            call(processes.get(i % processes.size()), permits.get(i % processes.size()), times, work);
+        }
+    }
+
+    private List<Permits> permitsOf(List<Participant> processes, int count) {
+        return processes.stream()
+                .map(process -> Permits.of(process.client, spec, count))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aBurstLeavesNoQueueBehind(Notifies notifies) {
+        scenario.notifies = notifies;
+        play(() -> {
+            List<Participant> processes =
+                    Stream.generate(recipes::start).limit(4).toList();
+            List<Permits> permits = permitsOf(processes, 32);
+            spread(processes, permits, 24, Integer.MAX_VALUE, 0.1);
+            world.time.pass(2);
+            double before = measure(2);
+            spread(processes, permits, 100, 1, 0.1);
+            world.time.pass(3);
+            long requests = world.server.requests;
+            assertThat(measure(2)).as("permits in use").isGreaterThan(0.9 * before);
+            assertThat((world.server.requests - requests) / (double) waits.size())
+                    .as("requests of a call")
+                    .isLessThan(4);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void twiceAsManyCallersAsPermitsKeepThemBusyAndNoneStarves(Notifies notifies) {
+        scenario.notifies = notifies;
+        play(() -> {
+            List<Participant> processes =
+                    Stream.generate(recipes::start).limit(4).toList();
+            spread(processes, permitsOf(processes, 32), 64, Integer.MAX_VALUE, 0.3);
+            world.time.pass(2);
+            assertThat(measure(8)).as("permits in use").isGreaterThan(24);
+            assertThat(Collections.max(waits)).as("the longest wait").isLessThan(4);
+        });
+    }
+
+    /** One after the other through the queue, they would need ten seconds. */
+    @ParameterizedTest
+    @EnumSource
+    void waitersTakeManyPermitsThatBecomeFreeTogether(Notifies notifies) {
+        scenario.notifies = notifies;
+        play(() -> {
+            List<Lease> all = take(200, Permits.of(recipes.start().client, spec, 200)::acquire);
+            List<Participant> processes =
+                    Stream.generate(recipes::start).limit(2).toList();
+            spread(processes, permitsOf(processes, 200), 200, 1, 100);
+            world.time.pass(1);
+            all.forEach(Lease::releaseAsync);
+            recipes.require("all are served", 2, () -> waits.size() == 200);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 8, 64, 1_024})
+    void aRefusedCallForAPermitEndsWithItsTimeout(int count) {
+        play(() -> {
+            Permits holder = Permits.of(recipes.start().client, spec, count);
+            List<Lease> all = take(count, holder::acquire);
+            assertThat(all.stream().map(Permits::numberOf))
+                    .containsExactlyInAnyOrderElementsOf(
+                            IntStream.range(0, count).boxed().toList());
+            Permits late = Permits.of(recipes.start().client, spec, count);
+            assertThat(late.inUse()).isEqualTo(count);
+            for (double timeout : List.of(0.015, 0.1, 0.5)) {
+                assertThat(secondsOf(() -> late.acquire(VirtualTime.seconds(timeout))))
+                        .isBetween(timeout, timeout + ONE_REQUEST);
+                world.time.pass(1);
+            }
+            assertThat(requestsOf(() -> assertThat(late.tryAcquire()).isEmpty()))
+                    .isLessThan(12);
+            all.get(count / 2).close();
+            assertThat(late.tryAcquire().map(Lease::key))
+                    .contains(all.get(count / 2).key());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeadHolderWithAnotherCountCausesNoError(boolean hasAges) {
+        scenario.hasAges = hasAges;
+        play(() -> {
+            Participant former = recipes.start();
+            List<Lease> lost = take(2, Permits.of(former.client, spec, 3)::acquire);
+            recipes.crash(former);
+            assertThat(Permits.of(recipes.start().client, spec, 5).acquire(HOUR).isHeld())
+                    .isTrue();
+            assertThat(lost).noneMatch(Lease::isHeld);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 20})
+    void aLivingHolderWithAnotherCountIsFoundAlsoWithShortLivedKeys(int count) {
+        play(() -> {
+            List<Lease> all = take(count, Permits.of(recipes.start().client, spec.shortLived(), count)::acquire);
+            all.stream().filter(permit -> Permits.numberOf(permit) < count - 1).forEach(Lease::close);
+            world.time.pass(3 * scenario.ttl);
+            Permits other = Permits.of(recipes.start().client, spec.shortLived(), 1);
+            double start = world.time.now();
+            assertThat(catchThrowable(() -> other.acquire(HOUR))).isInstanceOf(CountMismatchException.class);
+            assertThat(world.time.now() - start).isLessThan(scenario.ttl / 3);
+            assertThat(other.changingFrom(count).tryAcquire()).isPresent();
+            assertThat(all).anyMatch(Lease::isHeld);
+        });
+    }
+
+    @Test
+    void aWriterAfterSixHundredReadersKeepsItsTimeoutAndSoonCostsAsLittleAsBefore() {
+        play(() -> {
+            ReadWriteLeases readers = ReadWriteLeases.of(recipes.start().client, spec);
+            ReadWriteLeases writer = ReadWriteLeases.of(recipes.start().client, spec);
+            Script write = () -> writer.acquireWrite(HOUR).close();
+            write.run();
+            long before = requestsOf(write);
+            List<Lease> burst = take(600, readers::acquireRead);
+            assertThat(secondsOf(() -> writer.acquireWrite(Duration.ofMillis(100))))
+                    .as("a refusal, and the release of the writer's key")
+                    .isLessThan(0.1 + 2 * ONE_REQUEST);
+            burst.forEach(Lease::close);
+            assertThat(secondsOf(() -> writer.acquireWrite(HOUR))).isLessThan(0.15);
+            for (int ttl = 0; ttl < 8; ttl++) {
+                world.time.pass(scenario.ttl);
+                write.run();
+            }
+            assertThat(world.server.keys("name/~readwrite/size").stream().map(world.server::record))
+                    .filteredOn(size -> !size.key().endsWith("-0"))
+                    .isNotEmpty()
+                    .allMatch(size -> size.attributes().containsKey("leasehold.closed"));
+            assertThat(requestsOf(write)).isLessThanOrEqualTo(before + 1);
+        });
+    }
+
+    @Test
+    void aLargeSetEndsWithItsTimeoutAndKeepsNothing() {
+        play(() -> {
+            Participant process = recipes.start();
+            List<LeaseSpec> specs = IntStream.range(0, 200)
+                    .mapToObj(key -> LeaseSpec.of("key-" + key))
+                    .toList();
+            assertThat(secondsOf(() -> LeaseSet.acquire(process.client, specs, Duration.ofMillis(200))))
+                    .isLessThan(0.2 + 2 * ONE_REQUEST);
+            assertThat(process.client.held()).isEmpty();
+        });
+    }
+
+    @Test
+    void theLimitOfASetBeginsWithItsLastKey() {
+        play(() -> {
+            Participant other = recipes.start();
+            Lease last = other.client.acquire(LeaseSpec.of("b"), HOUR);
+            other.node.machine.task(5, last::close);
+            List<LeaseSpec> specs = Stream.of("a", "b")
+                    .map(key -> LeaseSpec.of(key).atMostFor(Duration.ofSeconds(3)))
+                    .toList();
+            LeaseSet set = LeaseSet.acquire(recipes.start().client, specs, HOUR);
+            assertThat(set.get("a").token().generation())
+                    .as("grants of the first key")
+                    .isOne();
+            world.time.pass(2.5);
+            assertThat(set.leases()).allMatch(Lease::isHeld);
+            world.time.pass(1);
+            assertThat(set.leases()).noneMatch(Lease::isHeld);
+        });
+    }
+}
