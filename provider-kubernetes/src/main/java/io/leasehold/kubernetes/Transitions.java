@@ -21,10 +21,11 @@ final class Transitions {
 
     synchronized void note(LeaseObject lease) {
         Seen known = seen.remove(lease.name());
-        boolean isStale = known != null && known.revision() > lease.revision();
         seen.put(
                 lease.name(),
-                isStale ? known : new Seen(lease.version(), lease.revision(), lease.transitions(), lease.lastHolder()));
+                known != null && known.revision() > lease.revision()
+                        ? known
+                        : new Seen(lease.version(), lease.revision(), lease.transitions(), lease.lastHolder()));
         if (seen.size() > MOST_LEASES) {
             seen.remove(seen.keySet().iterator().next());
         }
@@ -33,12 +34,10 @@ final class Transitions {
     /** The number after that write. Empty if it stays as it is, or is not known. */
     synchronized OptionalInt after(String key, Version expected, LeaseRecord record) {
         Seen known = seen.get(LeaseObject.nameOf(key));
-        boolean isChange = known != null
-                && known.version().equals(expected)
-                && record.namesLease()
-                && !known.lastHolder().equals(ElectorSpec.identityOf(record));
-        return isChange && known.transitions() < Integer.MAX_VALUE
-                ? OptionalInt.of(known.transitions() + 1)
-                : OptionalInt.empty();
+        if (known == null || !known.version().equals(expected) || known.transitions() == Integer.MAX_VALUE) {
+            return OptionalInt.empty();
+        }
+        boolean isChange = record.namesLease() && !known.lastHolder().equals(ElectorSpec.identityOf(record));
+        return isChange ? OptionalInt.of(known.transitions() + 1) : OptionalInt.empty();
     }
 }

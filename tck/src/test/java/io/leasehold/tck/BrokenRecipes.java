@@ -73,6 +73,20 @@ enum BrokenRecipes implements Mutant {
     },
     /** The first refusal of a client is right, so only a contender that asks again gets in. */
     A_SECOND_TRY_IS_GRANTED(Catch.by("16.4", "how many places are taken", "16.3", "16.5", "16.6", "16.7")) {
+        /** Recipes try no key whose holder seems to be alive, so each lease looks overdue. */
+        @Override
+        public WriteLeaseProvider provider(WriteLeaseProvider correct, ProviderContext context) {
+            return new Port(correct) {
+                @Override
+                public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
+                    return super.inspect(key, timeout)
+                            .map(record -> record.toBuilder()
+                                    .expiresAt(record.acquiredAt().minusMillis(1))
+                                    .build());
+                }
+            };
+        }
+
         @Override
         public MemoryBackEnd backEnd(LeaseClock clock) {
             Set<String> refused = ConcurrentHashMap.newKeySet();

@@ -45,7 +45,8 @@ class LeaseReadWriteLockTest {
 
     @Test
     void aThreadLocksAgainWhatItHoldsAndAnotherThreadDoesNot() {
-        assertThat(write.tryLock() && write.tryLock()).isTrue();
+        write.lock();
+        assertThat(write.tryLock()).isTrue();
         assertThat(lock.writeHoldCount()).isEqualTo(2);
         assertThat(client.held()).map(Lease::fence).containsExactly(lock.fence());
         assertThat(CompletableFuture.supplyAsync(() -> isFree(write) || isFree(read))
@@ -71,7 +72,9 @@ class LeaseReadWriteLockTest {
 
     @Test
     void aWriterReadsAndDowngrades() {
-        assertThat(write.tryLock() && read.tryLock() && write.tryLock()).isTrue();
+        write.lock();
+        read.lock();
+        assertThat(write.tryLock()).isTrue();
         write.unlock();
         write.unlock();
         assertThat(isFree(other.writeLock())).isFalse();

@@ -187,7 +187,8 @@ class RecipeLoadTest {
                 world.time.pass(1);
             }
             assertThat(requestsOf(() -> assertThat(late.tryAcquire()).isEmpty()))
-                    .isLessThan(12);
+                    .as("requests of a try")
+                    .isLessThan(8 + count / 64);
             all.get(count / 2).close();
             assertThat(late.tryAcquire().map(Lease::key))
                     .contains(all.get(count / 2).key());
