@@ -14,6 +14,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The {@code spec} of a Lease, which is all that kubectl and the electors of client-go and fabric8 see. It repeats our record. If another elector has
@@ -66,8 +67,8 @@ record ElectorSpec(String holder, Duration duration, Instant acquired, Instant r
     }
 
     /** The holder of the record's last lease, as {@code holderIdentity} has named it. */
-    static String identityOf(LeaseRecord record) {
-        return record.holder().map(holder -> OURS + holder.text()).orElse("");
+    static Optional<String> identityOf(LeaseRecord record) {
+        return record.holder().map(holder -> OURS + holder.text());
     }
 
     static boolean namesOtherElector(LeaseRecord record) {

@@ -79,13 +79,13 @@ record LeaseObject(JsonNode json) {
         return json.path("spec").path(TRANSITIONS).asInt(0);
     }
 
-    /** Who holds the Lease or held it last. Empty if that was another elector, or cannot be read. */
-    String lastHolder() {
+    /** Who holds the Lease or held it last, as {@code holderIdentity} would name it. Empty if nobody has, or the Lease cannot be read. */
+    Optional<String> lastHolder() {
         try {
             LeaseRecord record = record(key());
-            return spec().repeats(record) ? ElectorSpec.identityOf(record) : "";
+            return spec().repeats(record) ? ElectorSpec.identityOf(record) : Optional.of(spec().holder());
         } catch (InvalidLeaseRecordException | DateTimeException e) {
-            return ""; // whoever needs the record reports it
+            return Optional.empty(); // whoever needs the record reports it
         }
     }
 

@@ -4,6 +4,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordStore.Version;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -17,7 +18,7 @@ final class Transitions {
     /** By name, the one seen longest ago first. */
     private final Map<String, Seen> seen = new LinkedHashMap<>();
 
-    private record Seen(Version version, long revision, int transitions, String lastHolder) {}
+    private record Seen(Version version, long revision, int transitions, Optional<String> lastHolder) {}
 
     synchronized void note(LeaseObject lease) {
         Seen known = seen.remove(lease.name());
@@ -37,7 +38,9 @@ final class Transitions {
         if (known == null || !known.version().equals(expected) || known.transitions() == Integer.MAX_VALUE) {
             return OptionalInt.empty();
         }
-        boolean isChange = record.namesLease() && !known.lastHolder().equals(ElectorSpec.identityOf(record));
+        boolean isChange = record.namesLease()
+                && known.lastHolder().isPresent()
+                && !known.lastHolder().equals(ElectorSpec.identityOf(record));
         return isChange ? OptionalInt.of(known.transitions() + 1) : OptionalInt.empty();
     }
 }

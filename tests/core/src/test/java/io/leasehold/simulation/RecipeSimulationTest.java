@@ -39,8 +39,10 @@ class RecipeSimulationTest {
             5,
             Control.PARTITION_RELEASED_BEFORE_ITS_WORK_ENDS,
             2,
+            Control.BLOCK_CLOSED_WITHOUT_RAISING_ITS_SEATS,
+            2,
             Control.NOBODY_WATCHES_THE_NEXT_WORKER,
-            12);
+            7);
 
     enum Recipe {
         GROUP,
