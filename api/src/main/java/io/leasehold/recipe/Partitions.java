@@ -236,7 +236,7 @@ public final class Partitions implements AutoCloseable {
 
     private void leave() {
         try {
-            if (workers.leave() && !client.isClosed()) {
+            if (workers.leave()) {
                 workers.announceChange();
             }
         } catch (InterruptedException | RuntimeException e) {
