@@ -44,14 +44,16 @@ class ThreadLeaseSchedulerTest {
         try (LeaseScheduler scheduler = new SystemLeaseClock.ThreadLeaseScheduler("timer-under-test")) {
             List<String> ran = new CopyOnWriteArrayList<>();
             CountDownLatch done = new CountDownLatch(1);
-            scheduler.schedule(done::countDown, Duration.ofMillis(60));
-            scheduler.schedule(() -> ran.add("second"), Duration.ofMillis(40));
+            // only this delay is so long that no pause of this thread can change the order
+            scheduler.schedule(() -> ran.add("last"), NEVER);
             scheduler.schedule(
                     () -> {
                         ran.add("first");
                         throw new IllegalStateException("on purpose");
                     },
                     Duration.ZERO);
+            scheduler.schedule(() -> ran.add("second"), Duration.ofMillis(40));
+            scheduler.schedule(done::countDown, Duration.ofMillis(60));
 
             assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
             assertThat(ran).containsExactly("first", "second");

@@ -1,5 +1,7 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.Sampler.WarmUp;
+import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.LockClient.Held;
 import java.time.Duration;
 import java.util.HashSet;
