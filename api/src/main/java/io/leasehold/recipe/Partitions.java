@@ -149,14 +149,9 @@ public final class Partitions implements AutoCloseable {
 
     private Partitions join() throws InterruptedException {
         try {
-            Wait wait = new Wait(client, Duration.ZERO);
+            Wait joining = new Wait(client, Duration.ZERO);
             boolean unused = workers.update();
-            while (workers.doubtful()
-                    .filter(other -> wait.passed().multipliedBy(2).compareTo(other.ttl()) < 0)
-                    .isPresent()) {
-                Wait.await(wait.timer(Disagreement.pauseFor(workers.doubtful().orElseThrow())));
-                unused = workers.update();
-            }
+            workers.awaitAgreement(joining);
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             failed(e);
         } catch (InterruptedException | RuntimeException e) {

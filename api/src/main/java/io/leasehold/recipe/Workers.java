@@ -174,9 +174,26 @@ final class Workers {
         return doubtful.isEmpty();
     }
 
-    /** The seat of a worker with another number, which keeps this one out until it is known to be dead. */
-    Optional<LeaseRecord> doubtful() {
-        return doubtful;
+    /**
+     * Waits for a heartbeat of the worker with another number that keeps this one out, if there is one. Returns when that one is known to be dead, or after
+     * half its ttl.
+     *
+     * @param joining began before the first {@link #update}
+     * @throws CountMismatchException if it is alive
+     */
+    void awaitAgreement(Wait joining) throws InterruptedException {
+        while (doubtful.isPresent()) {
+            LeaseRecord other = doubtful.get();
+            Duration waited = joining.passed();
+            // requests that took no time mean the clock of a test, on which a wait may never end
+            if (waited.isZero() && !disagreement.isSilent(other)) {
+                throw disagreement.mismatch(other);
+            } else if (waited.isZero() || waited.multipliedBy(2).compareTo(other.ttl()) >= 0) {
+                return;
+            }
+            Wait.await(joining.timer(Disagreement.pauseFor(other)));
+            boolean unused = update();
+        }
     }
 
     private boolean agrees(LeaseRecord worker) {

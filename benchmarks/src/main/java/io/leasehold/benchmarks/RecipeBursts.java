@@ -1,8 +1,8 @@
 package io.leasehold.benchmarks;
 
-import io.leasehold.benchmarks.Sampler.WarmUp;
-import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.LockClient.Held;
+import io.leasehold.benchmarks.Sampler.Sample;
+import io.leasehold.benchmarks.Sampler.WarmUp;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -150,4 +150,16 @@ class PartitionTroublesTest {
             assertThat(settled(4)).map(use::ownedBy).containsOnly(COUNT / 4L);
         });
     }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1.5", "false, 2.75"})
+    void aWorkerWithANewNumberSucceedsOneThatHasJustDied(boolean hasAges, double ttls) {
+        scenario.hasAges = hasAges;
+        play(() -> {
+            recipes.crash(settled(1).get(0));
+            PartitionsUse next = new PartitionsUse(recipes, COUNT + 1);
+            recipes.start(next);
+            recipes.require("it has all partitions", ttls * scenario.ttl, next::isBalanced);
+        });
+    }
 }
