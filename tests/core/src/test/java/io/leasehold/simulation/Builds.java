@@ -40,6 +40,8 @@ final class Builds {
 
     private static final Set<ClientCode> OF_FIRST_RELEASE = ConcurrentHashMap.newKeySet();
 
+    private static final Set<ClientCode> OF_ANY_RELEASE = ConcurrentHashMap.newKeySet();
+
     private Builds() {}
 
     /** Today's code with one passage replaced. White space does not count. */
@@ -75,6 +77,7 @@ final class Builds {
     /** The code of a commit, which the clone must have. */
     static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
         ClientCode code = load(checkOut(commit, OWN, directory), directory);
+        OF_ANY_RELEASE.add(code);
         if (commit.startsWith(FIRST_RELEASE)) {
             OF_FIRST_RELEASE.add(code);
         }
@@ -103,6 +106,10 @@ final class Builds {
     /** The worlds excuse the known faults of that release. Later releases must pass all checks. */
     static boolean isFirstRelease(ClientCode code) {
         return OF_FIRST_RELEASE.contains(code);
+    }
+
+    static boolean isReleased(ClientCode code) {
+        return OF_ANY_RELEASE.contains(code);
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

@@ -74,8 +74,7 @@ final class Operator {
 
     /** A raise that has failed must be repeated. Until then, a key may be ahead of the store, and refuse specs that name no term. */
     void finishRaise() {
-        boolean isFollowed = world.scenario.raisesLowestTerm && !world.hasReleasedClients();
-        if (isFollowed && world.server.record(LeaseAdmin.CLEANUP).term() < world.term()) {
+        if (world.followsLowestTerm() && world.server.record(LeaseAdmin.CLEANUP).term() < world.term()) {
             repeatTerm();
         }
     }

@@ -233,9 +233,14 @@ final class World {
         return term;
     }
 
-    /** Where the operator raises the term of the whole store, every other application names none. Released clients cannot follow it. */
+    /** Whether some specs name no term and follow that of the store. No released client can do that. */
+    boolean followsLowestTerm() {
+        return scenario.raisesLowestTerm && code.stream().noneMatch(Builds::isReleased);
+    }
+
+    /** Where the store's term is followed, every other application names none. */
     LeaseSpec withoutOwnTerm(LeaseSpec spec, int application) {
-        if (scenario.raisesLowestTerm && !hasReleasedClients() && application % 2 == 0) {
+        if (followsLowestTerm() && application % 2 == 0) {
             count("specs that follow the lowest term");
             return spec;
         }
