@@ -38,6 +38,9 @@ final class ClientThreads implements AutoCloseable {
     /** Each heartbeat without an answer keeps a thread busy, and may not delay those of other keys (rule 6.4). */
     private static final int HEARTBEAT_THREADS = 512;
 
+    /** So many more heartbeats may wait for their answer until their window ends. */
+    static final int LISTENING_THREADS = 512;
+
     private static final Duration IDLE = Duration.ofSeconds(5);
     private static final Duration END = Duration.ofSeconds(1);
     private static final Duration OFFER_AGAIN = Duration.ofMillis(20);
@@ -59,7 +62,7 @@ final class ClientThreads implements AutoCloseable {
         String name = "leasehold-" + CLIENTS.incrementAndGet();
         scheduler = builder.clock().newScheduler(name + "-timer");
         ownRequests = pool(REQUEST_THREADS, name + "-request-");
-        ownHeartbeats = pool(HEARTBEAT_THREADS, name + "-heartbeat-");
+        ownHeartbeats = pool(HEARTBEAT_THREADS + LISTENING_THREADS, name + "-heartbeat-");
         // without a limit: the application may block as many callbacks as it likes, and the next one still runs
         ownCallbacks = pool(Integer.MAX_VALUE, name + "-callback-");
         requests = Objects.requireNonNullElse(builder.requestExecutor, ownRequests);

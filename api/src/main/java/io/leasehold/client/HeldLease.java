@@ -74,6 +74,8 @@ final class HeldLease {
     /** Heartbeats without an answer since the last one that had one. */
     final AtomicInteger misses = new AtomicInteger();
 
+    final HeartbeatTries tries;
+
     /** The leases with which it shares its heartbeats; null if it has heartbeats of its own. */
     volatile KeepAlive.@Nullable Group group;
 
@@ -102,12 +104,14 @@ final class HeldLease {
             LeaseGuard guard,
             ValidityWindow window,
             ValidityClock clock,
+            HeartbeatTries tries,
             BiConsumer<HeldLease, LossReason> onEnd) {
         this.spec = spec;
         this.timing = timing;
         this.guard = guard;
         this.fence = guard.fence();
         this.clock = clock;
+        this.tries = tries;
         this.onEnd = onEnd;
         this.phase = new AtomicReference<>(window);
         this.validFrom = window.start().nano();

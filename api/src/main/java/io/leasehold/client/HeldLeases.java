@@ -47,7 +47,8 @@ final class HeldLeases {
 
     /** The back end granted a key. Its heartbeats begin when the application gets the lease: a grant that nobody takes ends by itself. */
     HeldLease granted(PendingAcquire caller, LeaseGuard guard, ValidityWindow window) {
-        HeldLease lease = new HeldLease(caller.spec, caller.timing, guard, window, clock, this::ended);
+        HeldLease lease =
+                new HeldLease(caller.spec, caller.timing, guard, window, clock, keepAlive.newTries(), this::ended);
         KeyCache.granted(guard.leaseId());
         leases.put(guard.leaseId(), lease);
         threads.emit(() -> {

@@ -5,7 +5,10 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseScheduler;
 import io.leasehold.LossReason;
+import io.leasehold.client.HeartbeatTries.Try;
 import io.leasehold.client.HeldLease.Alarm;
 import io.leasehold.client.ValidityClock.Start;
 import io.leasehold.client.ValidityClock.ValidityWindow;
@@ -17,24 +20,27 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the heartbeats of each lease, at most one at a time (rules 6.1 to 6.4), and notices when the window of a lease is over.
+ * Sends the heartbeats of each lease (rules 6.1 to 6.4), and notices when the window of a lease is over.
  *
- * <p>A heartbeat without an answer is soon followed by the next one. If a client holds many leases and the provider can extend them together, they
- * join a {@link Group}.
+ * <p>A heartbeat without an answer is soon followed by the next one, as {@link HeartbeatTries} says. If a client holds many leases and the provider can
+ * extend them together, they join a {@link Group}.
  */
 final class KeepAlive {
 
@@ -47,6 +53,7 @@ final class KeepAlive {
     private final LeakDetector leaks;
     private final IntSupplier countHeld;
     private final int shareFrom; // from how many on leases share their heartbeats, if the provider can do that
+    private final Semaphore listeners = new Semaphore(ClientThreads.LISTENING_THREADS);
     private final Map<SharedHeartbeat, Group> groups = new HashMap<>(); // guarded by itself
 
     KeepAlive(
@@ -64,6 +71,10 @@ final class KeepAlive {
         this.leaks = leaks;
         this.countHeld = countHeld;
         this.shareFrom = shareFrom;
+    }
+
+    HeartbeatTries newTries() {
+        return new HeartbeatTries(listeners);
     }
 
     /** The application learns soon of the end of the window although nobody asks (rule 5.3). A group does this for its leases. */
@@ -92,11 +103,14 @@ final class KeepAlive {
     }
 
     private void heartbeatAfter(HeldLease lease, Duration delay, long from) {
-        lease.schedule(
-                Alarm.HEARTBEAT,
-                threads.scheduler,
-                () -> threads.heartbeat(() -> heartbeat(lease)),
-                untilAfter(delay, from));
+        synchronized (lease) { // so that the alarm is that of the newest ticket
+            long ticket = lease.tries.nextTicket();
+            lease.schedule(
+                    Alarm.HEARTBEAT,
+                    threads.scheduler,
+                    () -> threads.heartbeat(() -> heartbeat(lease, ticket)),
+                    untilAfter(delay, from));
+        }
     }
 
     /** What is left of a delay that began earlier. */
@@ -104,14 +118,27 @@ final class KeepAlive {
         return Durations.max(Duration.ZERO, delay.minusNanos(clock.nanoTime() - from));
     }
 
-    private void heartbeat(HeldLease lease) {
+    private void heartbeat(HeldLease lease, long ticket) {
         leaks.noticeDropped();
-        if (letsOthersAsk(lease)) {
+        Try next = begin(lease, ticket);
+        if (next == null) {
+            return;
+        }
+        if (!letsOthersAsk(lease)) {
+            send(lease, next);
+            return;
+        }
+        lease.tries.ended(next);
+        if (lease.tries.missed(next)) {
             lease.misses.incrementAndGet();
             heartbeatSoon(lease);
-        } else {
-            send(lease);
         }
+    }
+
+    private static @Nullable Try begin(HeldLease lease, long ticket) {
+        Duration remaining = lease.remaining();
+        Duration first = lease.timing.heartbeatTimeout(lease.misses.get(), remaining);
+        return isWanted(lease) ? lease.tries.begin(ticket, first, remaining, true) : null;
     }
 
     /**
@@ -119,9 +146,11 @@ final class KeepAlive {
      * in any case: perhaps only the keys of the others fail.
      */
     private boolean letsOthersAsk(HeldLease lease) {
-        return provider.isSilent()
-                && random.nextDouble() * countHeld.getAsInt() > shareFrom
-                && lease.remaining().toNanos() > lease.timing.windowNanos(lease.guard.ttl()) / 2;
+        return provider.isSilent() && random.nextDouble() * countHeld.getAsInt() > shareFrom && hasHalfOfWindow(lease);
+    }
+
+    private static boolean hasHalfOfWindow(HeldLease lease) {
+        return lease.remaining().toNanos() > lease.timing.windowNanos(lease.guard.ttl()) / 2;
     }
 
     private void heartbeatSoon(HeldLease lease) {
@@ -132,14 +161,54 @@ final class KeepAlive {
         return timing.period().dividedBy(10);
     }
 
-    private void send(HeldLease lease) {
-        if (!isWanted(lease)) {
-            return;
-        }
-        Heartbeat heartbeat;
+    private void send(HeldLease lease, Try own) {
+        long began = clock.nanoTime();
+        run(lease.tries, own, why -> missed(lease, own, began, why), () -> {
+            Heartbeat heartbeat = heartbeatOf(lease, own);
+            if (heartbeat.currentTerm() > lease.fence.token().term()) {
+                lease.end(LossReason.FENCED);
+            } else {
+                Start start = clock.start(); // must precede the send: a slow answer may not extend the lease
+                answered(lease, own, start, provider.heartbeat(heartbeat, own.timeout()));
+            }
+        });
+    }
+
+    private interface Request {
+        void send() throws InterruptedException;
+    }
+
+    /** Reports a try that fails, and one that listens as soon as it is overdue. */
+    private void run(HeartbeatTries tries, Try own, Consumer<Throwable> missed, Request request) {
+        LeaseScheduler.Timer overdue = own.listens()
+                ? threads.scheduler.schedule(() -> missed.accept(overdue(own)), own.overdueAfter())
+                : () -> {};
+        Throwable failure = null;
         try {
-            heartbeat =
-                    new Heartbeat(lease.guard, lease.currentTerm(), countHeld.getAsInt() >= shareFrom && mayShare());
+            request.send();
+        } catch (RuntimeException | Error e) {
+            failure = e;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            failure = e;
+        }
+        overdue.cancel();
+        tries.ended(own);
+        if (failure != null) {
+            missed.accept(failure);
+        }
+    }
+
+    private static Throwable overdue(Try late) {
+        return new LeaseOutcomeUnknownException("a heartbeat got no answer within "
+                + Durations.text(late.overdueAfter()) + "; it still counts if its answer comes in time");
+    }
+
+    private Heartbeat heartbeatOf(HeldLease lease, Try own) {
+        boolean mayBeShared =
+                countHeld.getAsInt() >= shareFrom && mayShare() && mayJoin(lease, own, lease.tries.lastAnswerTook());
+        try {
+            return new Heartbeat(lease.guard, lease.currentTerm(), mayBeShared);
         } catch (RuntimeException | Error e) { // the application's code: it may cost this lease, but no other
             if (lease.misses.get() == 0) {
                 LOG.warn(
@@ -147,23 +216,16 @@ final class KeepAlive {
                         lease.fence.key(),
                         e.toString());
             }
-            missed(lease, clock.nanoTime(), e);
-            return;
+            throw e;
         }
-        if (heartbeat.currentTerm() > lease.fence.token().term()) {
-            lease.end(LossReason.FENCED);
-            return;
-        }
-        Start start = clock.start(); // must precede the send: a slow answer may not extend the lease
-        try {
-            Duration timeout = lease.timing.heartbeatTimeout(lease.misses.get(), lease.remaining());
-            answered(lease, start, provider.heartbeat(heartbeat, timeout));
-        } catch (RuntimeException | Error e) {
-            missed(lease, start.nano(), e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            missed(lease, start.nano(), e);
-        }
+    }
+
+    /**
+     * Another try may write the record last, and then the group would extend a lease whose record does not name it. And on a slow back end, the group's
+     * next heartbeat would come too late for a lease that joins while one is under way.
+     */
+    private static boolean mayJoin(HeldLease lease, Try own, Duration took) {
+        return lease.tries.isAlone(own) && !lease.timing.isSlowHeartbeat(took);
     }
 
     /** Asked each time, because a provider may withdraw it. */
@@ -175,13 +237,23 @@ final class KeepAlive {
         return !lease.isForgotten && lease.isHeld();
     }
 
-    private void answered(HeldLease lease, Start start, HeartbeatResult result) {
+    private void answered(HeldLease lease, Try own, Start start, HeartbeatResult result) {
         if (result instanceof StillHeld held) {
+            Duration took = Duration.ofNanos(clock.nanoTime() - start.nano());
+            boolean joins;
+            boolean isFirstAnswer;
+            synchronized (lease.tries) { // so that no second try becomes due between the two
+                joins = held.sharedBy().isPresent() && mayJoin(lease, own, took);
+                isFirstAnswer = lease.tries.answered(own, took);
+            }
             extend(lease, start);
             threads.deliverEvents();
-            if (held.sharedBy().isPresent()) {
-                share(lease, held.sharedBy().get());
-            } else {
+            if (joins) {
+                share(lease, held.sharedBy().orElseThrow(), start);
+                return;
+            }
+            held.sharedBy().ifPresent(shared -> shared.leave(lease.fence.leaseId()));
+            if (isFirstAnswer) {
                 heartbeatAfter(lease, jittered(lease.timing.period()), start.nano());
             }
         } else if (result instanceof HeartbeatResult.Fenced) {
@@ -204,8 +276,8 @@ final class KeepAlive {
         }
     }
 
-    private void missed(HeldLease lease, long sentAt, Throwable why) {
-        if (isWanted(lease)) {
+    private void missed(HeldLease lease, Try own, long sentAt, Throwable why) {
+        if (isWanted(lease) && lease.tries.missed(own)) {
             tellMissed(lease, sentAt, why);
             heartbeatSoon(lease);
         }
@@ -229,9 +301,9 @@ final class KeepAlive {
         }
     }
 
-    private void share(HeldLease lease, SharedHeartbeat shared) {
+    private void share(HeldLease lease, SharedHeartbeat shared, Start sent) {
         synchronized (groups) {
-            groups.computeIfAbsent(shared, same -> new Group(shared, lease.timing))
+            groups.computeIfAbsent(shared, same -> new Group(shared, lease.timing, sent))
                     .join(lease);
         }
     }
@@ -240,11 +312,8 @@ final class KeepAlive {
     final class Group {
 
         private final SharedHeartbeat shared;
-        private final Map<LeaseId, HeldLease> leases = new ConcurrentHashMap<>();
-
-        /** Those that the heartbeat under way extends. One that leaves is not among them, also if it comes back. */
-        private final Set<LeaseId> asked = ConcurrentHashMap.newKeySet();
-
+        private final Map<LeaseId, Member> members = new ConcurrentHashMap<>();
+        private final HeartbeatTries tries = newTries();
         private final AtomicInteger misses = new AtomicInteger();
 
         /** Of the lease that wants the most heartbeats. */
@@ -258,15 +327,25 @@ final class KeepAlive {
 
         private volatile boolean isOver;
 
-        Group(SharedHeartbeat shared, Timing timing) {
+        /** One stay of a lease in the group. A heartbeat does not extend a lease that has left while it was under way, also if it is back. */
+        private static final class Member {
+            final HeldLease lease;
+
+            Member(HeldLease lease) {
+                this.lease = lease;
+            }
+        }
+
+        Group(SharedHeartbeat shared, Timing timing, Start first) {
             this.shared = shared;
             this.timing = timing;
-            heartbeatAfter(timing.period(), clock.nanoTime());
+            heartbeatAfter(timing.period(), first.nano());
             watchExpiry();
         }
 
         private void heartbeatAfter(Duration delay, long from) {
-            threads.scheduler.schedule(() -> threads.heartbeat(this::heartbeat), untilAfter(delay, from));
+            long ticket = tries.nextTicket();
+            threads.scheduler.schedule(() -> threads.heartbeat(() -> heartbeat(ticket)), untilAfter(delay, from));
         }
 
         /** As for a single lease: the application learns soon of an end although nobody asks (rule 5.3). */
@@ -277,11 +356,18 @@ final class KeepAlive {
             }
         }
 
+        private Stream<HeldLease> leases() {
+            return members.values().stream().map(member -> member.lease);
+        }
+
         private Duration shortestRemaining() {
-            return leases.values().stream()
-                    .map(HeldLease::remaining)
+            return firstRemaining(Comparator.naturalOrder());
+        }
+
+        private Duration firstRemaining(Comparator<Duration> order) {
+            return leases().map(HeldLease::remaining)
                     .filter(remaining -> !remaining.isZero())
-                    .min(Comparator.naturalOrder())
+                    .min(order)
                     .orElse(Duration.ZERO);
         }
 
@@ -290,7 +376,7 @@ final class KeepAlive {
                 timing = lease.timing;
             }
             lease.group = this;
-            leases.put(lease.fence.leaseId(), lease);
+            members.put(lease.fence.leaseId(), new Member(lease));
             if (!lease.isHeld()) { // since its heartbeat was answered
                 remove(lease);
             }
@@ -298,9 +384,9 @@ final class KeepAlive {
 
         /** False if it has left before. */
         boolean remove(HeldLease lease) {
-            boolean wasHere = leases.remove(lease.fence.leaseId(), lease);
+            boolean wasHere = members.remove(lease.fence.leaseId()) != null;
             if (wasHere) {
-                asked.remove(lease.fence.leaseId());
+
                 lease.group = null;
                 shared.leave(lease.fence.leaseId());
             }
@@ -311,39 +397,36 @@ final class KeepAlive {
         private void goAlone(HeldLease lease) {
             if (remove(lease)) {
                 KeepAlive.this.watchExpiry(lease);
-                threads.heartbeat(() -> send(lease));
+                long ticket = lease.tries.nextTicket();
+                threads.heartbeat(
+                        () -> Optional.ofNullable(begin(lease, ticket)).ifPresent(own -> send(lease, own)));
             }
         }
 
-        private void heartbeat() {
+        private void heartbeat(long ticket) {
             leaks.noticeDropped();
             boolean mayShare = mayShare();
-            leases.values().stream()
-                    .filter(lease -> !mayShare || !mayBeShared(lease))
-                    .forEach(this::goAlone);
+            leases().filter(lease -> !mayShare || !mayBeShared(lease)).forEach(this::goAlone);
             synchronized (groups) {
-                if (leases.isEmpty()) {
-                    groups.remove(shared);
+                if (members.isEmpty()) {
+                    groups.remove(shared, this);
                     isOver = true;
                     return;
                 }
             }
-            // the answer does not count for leases that come while it is under way
-            asked.clear();
-            asked.addAll(leases.keySet());
-            Start start = clock.start();
-            try {
-                Duration timeout = timing.heartbeatTimeout(misses.get(), shortestRemaining());
-                answered(start, provider.heartbeat(shared, timeout));
-            } catch (RuntimeException | Error e) {
-                missed(start, e);
-                return;
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                missed(start, e);
+            Duration usual = timing.heartbeatTimeout(misses.get(), shortestRemaining());
+            Try own = tries.begin(ticket, usual, firstRemaining(Comparator.reverseOrder()), shared.mayOverlap());
+            if (own == null) {
                 return;
             }
-            check();
+            // the answer does not count for leases that come while it is under way
+            List<Member> asked = List.copyOf(members.values());
+            Start start = clock.start();
+            run(
+                    tries,
+                    own,
+                    why -> missed(own, start, why),
+                    () -> answered(own, start, asked, provider.heartbeat(shared, own.timeout())));
         }
 
         /** The next heartbeat is scheduled already, so slow reads delay nothing. */
@@ -365,7 +448,7 @@ final class KeepAlive {
         }
 
         private void goAlone(Collection<LeaseId> notExtended) {
-            notExtended.stream().map(leases::get).filter(Objects::nonNull).forEach(this::goAlone);
+            notExtended.stream().map(members::get).filter(Objects::nonNull).forEach(member -> goAlone(member.lease));
         }
 
         /** A lease that was dropped, or whose term has moved on or is not known now, finds out with a heartbeat of its own. */
@@ -378,26 +461,40 @@ final class KeepAlive {
             }
         }
 
-        private void answered(Start start, Collection<LeaseId> notExtended) {
+        private void answered(Try own, Start start, List<Member> asked, Collection<LeaseId> notExtended) {
+            Duration took = Duration.ofNanos(clock.nanoTime() - start.nano());
+            boolean isFirstAnswer = tries.answered(own, took);
             goAlone(notExtended);
-            asked.stream().map(leases::get).filter(Objects::nonNull).forEach(lease -> extend(lease, start));
+            asked.stream()
+                    .filter(member -> member.equals(members.get(member.lease.fence.leaseId())))
+                    .forEach(member -> extend(member.lease, start));
             threads.deliverEvents();
-            misses.set(0);
-            probe = null;
-            heartbeatAfter(timing.period(), start.nano());
+            if (isFirstAnswer) {
+                misses.set(0);
+                probe = null;
+                heartbeatAfter(timing.period(), start.nano());
+                if (!timing.isSlowHeartbeat(
+                        took)) { // its reads could take the connection that the next heartbeat needs
+                    check();
+                }
+            }
         }
 
         /**
          * In some stores, keys fail one by one. So after each miss, one lease asks alone. If it is answered and the group stays without an answer, all
          * leases go on alone.
          */
-        private void missed(Start start, Throwable why) {
-            misses.incrementAndGet();
+        private void missed(Try own, Start start, Throwable why) {
+            if (!tries.missed(own)) {
+                return;
+            }
+            boolean isFirstMiss = misses.incrementAndGet() == 1;
             HeldLease last = probe;
             boolean othersAreAnswered = last != null && last.isHeld() && last.misses.get() == 0;
-            leases.values().stream().filter(KeepAlive::isWanted).forEach(lease -> tellMissed(lease, start.nano(), why));
-            leases.values().stream()
-                    .limit(othersAreAnswered ? Long.MAX_VALUE : 1)
+            // a lease that leaves late would miss the answer that is still awaited, and have no time for one of its own
+            boolean mayProbe = isFirstMiss || !tries.isListening() || leases().allMatch(KeepAlive::hasHalfOfWindow);
+            leases().filter(KeepAlive::isWanted).forEach(lease -> tellMissed(lease, start.nano(), why));
+            leases().limit(othersAreAnswered ? Long.MAX_VALUE : mayProbe ? 1 : 0)
                     .forEach(lease -> {
                         probe = lease;
                         goAlone(lease);

@@ -105,12 +105,17 @@ record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, 
     }
 
     /**
-     * How long one heartbeat may take, with all its round trips: longer after each miss, so that a slow back end is not mistaken for a dead one. While
-     * there is time for two short tries, it is never more than half of what remains, so that a lost heartbeat leaves time for another.
+     * After how long a heartbeat is overdue, with all its round trips: later after each miss. While there is time for two short tries, it is never more
+     * than half of what remains, so that a lost heartbeat leaves time for another.
      */
     Duration heartbeatTimeout(int misses, Duration remaining) {
-        long first = Math.min(FIRST_REQUEST, ttl.toNanos() / 4);
+        long first = Math.min(FIRST_REQUEST, ttl.toNanos() / 5);
         return Duration.ofNanos(Math.max(first / 2, Math.min(doubled(first, misses), remaining.toNanos() / 2)));
+    }
+
+    /** Whether the window has no room for four round trips of that length. */
+    boolean isSlowHeartbeat(Duration took) {
+        return took.toNanos() > windowNanos(publishedTtl()) / 4;
     }
 
     /** How long the key stays closed after a lease has reached this limit, so that its work can stop. */

@@ -111,6 +111,7 @@ final class OwnSession implements SharedHeartbeat {
      * Writes the session before any record names it. Then a session that is missing was deleted, and never comes back. Otherwise an observer could see it
      * missing before its first heartbeat and after its deletion, and take the time between for silence.
      *
+     * @param timeout of the heartbeat that wants to name it
      * @return false if it may not exist
      */
     boolean create(Duration timeout) throws InterruptedException {
@@ -128,13 +129,14 @@ final class OwnSession implements SharedHeartbeat {
                 false,
                 memory.wallTime().plus(group.ttl()));
         try {
-            Written answer = store.compareAndSet(key, Version.ABSENT, empty.record(life), timeout);
+            Written answer = store.compareAndSet(key, Version.ABSENT, empty.record(life), all.timeToCreate(timeout));
             synchronized (all) {
                 if (writtenBeat == 0) { // if it was refused, the heartbeat of another lease was faster
                     version = answer.version();
                     beat = 1;
                     writtenBeat = 1;
                 }
+                all.created(true);
             }
             return true;
         } catch (InterruptedException e) {
@@ -142,7 +144,10 @@ final class OwnSession implements SharedHeartbeat {
         } catch (Exception e) {
             LOG.debug("session '{}' could not be created; the lease sends its own heartbeat", key, e);
             synchronized (all) {
-                isFailing |= writtenBeat == 0;
+                if (writtenBeat == 0 && !isFailing) {
+                    isFailing = true;
+                    all.created(false);
+                }
             }
             return false;
         }
@@ -213,12 +218,19 @@ final class OwnSession implements SharedHeartbeat {
     }
 
     @Override
+    public boolean mayOverlap() {
+        return true;
+    }
+
+    @Override
     public Collection<LeaseId> send(Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(timeout, memory.clock);
         String what = "the heartbeat of session '" + key + "'";
+        long before = writtenBeat();
         boolean isAnswered = false;
         try {
-            isAnswered = extend(deadline, what);
+            extend(deadline, what);
+            isAnswered = true;
             return dropped();
         } catch (InterruptedException | LeaseException e) {
             throw e;
@@ -226,53 +238,74 @@ final class OwnSession implements SharedHeartbeat {
             throw new LeaseOutcomeUnknownException("no answer to " + what, e);
         } finally {
             synchronized (all) {
-                isFailing = !isAnswered;
+                isFailing = !isAnswered && writtenBeat == before;
             }
         }
     }
 
-    private boolean extend(Deadline deadline, String what) throws Exception {
+    private long writtenBeat() {
+        synchronized (all) {
+            return writtenBeat;
+        }
+    }
+
+    /** Several calls may be under way, and their answers may come in any order. */
+    private void extend(Deadline deadline, String what) throws Exception {
         while (true) {
-            if (isUnknown()) {
-                learn(store.read(key, deadline.required(what)));
-            }
+            long confirmed;
             long sent = memory.clock.nanoTime();
-            Optional<Write> write = next(sent);
+            Optional<Version> known;
+            Optional<Write> write;
+            synchronized (all) {
+                confirmed = writtenBeat;
+                known = version;
+                write = known.flatMap(expected -> next(expected, sent));
+            }
+            if (known.isEmpty()) {
+                learn(store.read(key, deadline.required(what)), confirmed);
+                continue;
+            }
             if (write.isEmpty()) {
-                return true;
+                return;
             }
             Written answer =
                     store.compareAndSet(key, write.get().expected(), write.get().record(), deadline.required(what));
             if (answer.version().isPresent()) {
-                synchronized (all) {
-                    version = answer.version();
-                    extendedNanos = OptionalLong.of(sent);
-                    writtenBeat = write.get().record().generation();
-                    if (!isOnOwnServer(key)) { // another request has learned of a crash, and so let this write pass
-                        end();
-                    }
-                }
-                return true;
+                applied(write.get().record().generation(), answer.version().get(), sent);
+                return;
             }
-            answer.current().ifPresent(current -> learn(Optional.of(current)));
+            answer.current().ifPresent(current -> learn(Optional.of(current), confirmed));
         }
     }
 
-    private boolean isUnknown() {
+    private void applied(long appliedBeat, Version written, long sent) {
         synchronized (all) {
-            return version.isEmpty();
+            if (appliedBeat > writtenBeat) {
+                version = Optional.of(written);
+                extendedNanos = OptionalLong.of(sent);
+                writtenBeat = appliedBeat;
+            }
+            if (!isOnOwnServer(key)) { // another request has learned of a crash, and so let this write pass
+                end();
+            }
         }
     }
 
-    /** Somebody has ended the session, or wants us to read some records. Another server may have missed some of them. */
-    private void learn(Optional<Stored> found) {
+    /**
+     * Somebody has ended the session, or wants us to read some records. Another server may have missed some of them.
+     *
+     * @param confirmed the last beat that was confirmed when the request was sent
+     */
+    private void learn(Optional<Stored> found, long confirmed) {
         synchronized (all) {
             Session now = found.map(stored -> Session.of(stored.record()))
                     .orElseGet(() -> Session.unwritten(key, group.ttl()));
-            version = Optional.of(found.map(Stored::version).orElse(Version.ABSENT));
+            boolean isLost = now.beat() < confirmed;
+            if (isLost || now.beat() >= writtenBeat) { // else a newer answer has overtaken this one
+                version = Optional.of(found.map(Stored::version).orElse(Version.ABSENT));
+            }
             changed.or(now.look());
             dropAll(member -> changed.get(member.slot()));
-            boolean isLost = now.beat() < writtenBeat;
             beat = Math.max(beat, now.beat());
             if (now.isOver() || isLost) {
                 end();
@@ -286,7 +319,7 @@ final class OwnSession implements SharedHeartbeat {
     }
 
     /** Empty if there is no lease to extend. */
-    private Optional<Write> next(long now) {
+    private Optional<Write> next(Version expected, long now) {
         synchronized (all) {
             if (!isOnOwnServer(key)) {
                 end();
@@ -303,7 +336,7 @@ final class OwnSession implements SharedHeartbeat {
                 members.values().forEach(member -> keeps.set(member.slot()));
                 leaving.values().forEach(lease -> keeps.set(lease.slot()));
             }
-            Version expected = version.orElse(Version.ABSENT);
+
             version = Optional.empty(); // until there is an answer
             Instant expiresAt = memory.wallTime().plus(group.ttl());
             Session next =

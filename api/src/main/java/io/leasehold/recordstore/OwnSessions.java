@@ -1,7 +1,9 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseId;
+import io.leasehold.ProviderTraits;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
@@ -25,6 +27,12 @@ final class OwnSessions {
     private static final int MOST_NAMES = 10_000;
 
     private static final Duration LONGEST_DELETE = Duration.ofSeconds(1);
+    /** Ends before the client sends a second try of the heartbeat that waits for it. It doubles with each failure. */
+    private static final Duration FIRST_CREATION = Duration.ofMillis(2_500);
+
+    /** On a slow store, the rest of a heartbeat's timeout must suffice for the write of the lease. */
+    private static final int CREATION_PART_OF_TIMEOUT = 7;
+
     private static final double NANOS_PER_SECOND = 1e9;
 
     /** What has not been used of the reads of so many seconds may still be used. */
@@ -41,6 +49,7 @@ final class OwnSessions {
     private double savedChecks;
     private long savedAtNanos;
     private int members;
+    private Duration longestCreation = FIRST_CREATION;
 
     /** Leases that can share a session. A server that takes over may have missed some of them. */
     record Group(Duration ttl, String life) {}
@@ -79,6 +88,16 @@ final class OwnSessions {
         OwnSession session = new OwnSession(this, store, memory, group, key);
         sessions.computeIfAbsent(group, any -> new ArrayList<>()).add(session);
         return session;
+    }
+
+    synchronized Duration timeToCreate(Duration ofHeartbeat) {
+        return Durations.min(longestCreation, ofHeartbeat.dividedBy(CREATION_PART_OF_TIMEOUT));
+    }
+
+    void created(boolean isAnswered) {
+        longestCreation = isAnswered
+                ? FIRST_CREATION
+                : Durations.min(longestCreation.multipliedBy(2), ProviderTraits.LARGEST_TTL);
     }
 
     private static String randomKey() {

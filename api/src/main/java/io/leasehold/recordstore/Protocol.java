@@ -93,7 +93,7 @@ final class Protocol {
         Optional<Slot> slot = beat.mayBeShared() ? Optional.of(sessions.reserve(guard)) : Optional.empty();
         try {
             Deadline deadline = new Deadline(timeout, memory.clock);
-            boolean isShared = slot.isPresent() && slot.get().session().create(timeout.dividedBy(2));
+            boolean isShared = slot.isPresent() && slot.get().session().create(timeout);
             Optional<Slot> named = isShared ? slot : Optional.empty();
             HeartbeatCall call =
                     new HeartbeatCall(this, beat, named.map(Slot::name).orElse(""), deadline.left());

@@ -58,7 +58,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
 
     /**
      * Extends a lease by its ttl, counted from when the back end applies it. Token and lease id stay; a lease that
-     * expired or was taken is never revived.
+     * expired or was taken is never revived. If an answer is overdue, the client sends further heartbeats of the lease while it waits.
      *
      * @param beat the grant, and the caller's current term
      * @throws InterruptedException if the thread is interrupted; the outcome is then unknown
@@ -437,7 +437,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
     interface SharedHeartbeat {
 
         /**
-         * Extends all its leases by their ttl. The client has one call at a time under way. Blocks until there is an answer.
+         * Extends all its leases by their ttl. The client has one call at a time under way, unless {@link #mayOverlap} is true. Blocks until there is an answer.
          *
          * @param timeout how long this may take
          * @return the leases that it does not extend any more: somebody may have changed them, so each needs a heartbeat of its own. They are
@@ -445,6 +445,14 @@ public interface WriteLeaseProvider extends LeaseProvider {
          * @throws LeaseException if there is no answer; then nobody knows whether the leases were extended
          */
         Collection<LeaseId> send(Duration timeout) throws InterruptedException;
+
+        /**
+         * Tells whether {@link #send} may be called while earlier calls still wait for their answers. Then the client keeps its leases with slower
+         * answers. The default is false. Does not block.
+         */
+        default boolean mayOverlap() {
+            return false;
+        }
 
         /**
          * Reads the records of some of its leases, to notice a change by somebody who did not follow the protocol. The client calls this after each

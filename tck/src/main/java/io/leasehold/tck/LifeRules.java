@@ -322,7 +322,7 @@ interface LifeRules {
         assertFalse(lease.isHeld(), "isHeld() of the released lease");
     }
 
-    /** One stuck heartbeat does not delay those of other leases, and its lease sends no second one meanwhile. */
+    /** One stuck heartbeat does not delay those of other leases, and a second try keeps its own lease. */
     @LeaseRule(id = "6.4", side = ENGINE)
     default void r6_4_oneStuckHeartbeatDelaysNoOthers(Kit kit, KitClient client, KitClient contender) {
         Lease stuck = client.lease(client.spec(kit.key("stuck")).heartbeatPeriod(kit.ttl(0.05)));
@@ -340,21 +340,17 @@ interface LifeRules {
                 .as("leases beside one whose heartbeat got stuck for 3 ttl")
                 .allMatch(Lease::isHeld, "still held");
         contender.requireRefused(others.get(0).key(), "an attempt to take one of them");
-        assertFalse(stuck.isHeld(), "the lease whose heartbeat got stuck");
-        assertThat(client.events(LeaseEvent.Extended.class))
-                .as("confirmed heartbeats of the lease whose heartbeat got stuck")
-                .extracting(LeaseEvent.Extended::fence)
-                .doesNotContain(stuck.fence());
+        assertTrue(stuck.isHeld(), "the lease whose heartbeat got stuck, and whose next ones were answered");
         IntSupplier ended = () -> client.events(LeaseEvent.Extended.class).size()
                 + client.events(LeaseEvent.BeatMissed.class).size();
         if (kit.time().isVirtual()) { // no heartbeat comes due any more, but answers of a server take real time
             boolean unused = KitTime.real()
-                    .passUntil(Duration.ofSeconds(2), () -> client.requests(Verb.HEARTBEAT) <= ended.getAsInt() + 1);
+                    .passUntil(Duration.ofSeconds(2), () -> client.requests(Verb.HEARTBEAT) <= ended.getAsInt());
         }
         int answered = ended.getAsInt();
         assertThat(client.requests(Verb.HEARTBEAT))
-                .as("heartbeats sent: one that got stuck and those of the others, of which %d ended", answered)
-                .isLessThanOrEqualTo(answered + 1 + kit.times(0, others.size()));
+                .as("heartbeats sent, of which %d ended or were overdue", answered)
+                .isLessThanOrEqualTo(answered + kit.times(0, 1 + others.size()));
         over.set(true);
     }
 

@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Engines that are wrong on purpose: the production engine, which is told something wrong, or misreported. */
 enum BrokenEngine implements Mutant {
-    BELIEVES_UNTIL_IT_IS_TOLD(Catch.by(
-            "2.2", "clients that believe at one time that they hold the key", "1.4", "5.1", "5.3", "6.3", "6.4")) {
+    BELIEVES_UNTIL_IT_IS_TOLD(
+            Catch.by("2.2", "clients that believe at one time that they hold the key", "1.4", "5.1", "5.3", "6.3")) {
         @Override
         public LeaseClient engine(LeaseClient correct) {
             return new MisreportedClient(

@@ -195,6 +195,11 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
         }
 
         @Override
+        public boolean mayOverlap() {
+            return behind.mayOverlap();
+        }
+
+        @Override
         public Collection<LeaseId> check(Duration timeout) throws InterruptedException {
             return behind.check(timeout);
         }

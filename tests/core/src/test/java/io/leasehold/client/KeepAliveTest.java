@@ -24,6 +24,7 @@ import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,8 +49,8 @@ class KeepAliveTest {
     private static final class Counting implements WriteLeaseProvider {
         private final WriteLeaseProvider behind;
         private final AtomicInteger beats = new AtomicInteger();
-        private final Set<LeaseId> underWay = ConcurrentHashMap.newKeySet();
-        private final AtomicInteger overlaps = new AtomicInteger();
+        private final Map<LeaseId, Integer> underWay = new ConcurrentHashMap<>();
+        private final AtomicInteger mostAtOnce = new AtomicInteger();
         private final CountDownLatch stuck = new CountDownLatch(1);
         private volatile boolean down;
 
@@ -65,9 +66,7 @@ class KeepAliveTest {
         @Override
         public HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException {
             LeaseId id = beat.guard().leaseId();
-            if (!underWay.add(id)) {
-                overlaps.incrementAndGet();
-            }
+            mostAtOnce.accumulateAndGet(underWay.merge(id, 1, Integer::sum), Math::max);
             try {
                 if (isStuck(beat)) {
                     boolean unused = stuck.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -76,7 +75,7 @@ class KeepAliveTest {
                 beats.incrementAndGet();
                 return behind.heartbeat(beat, timeout);
             } finally {
-                underWay.remove(id);
+                underWay.merge(id, -1, Integer::sum);
             }
         }
 
@@ -183,7 +182,9 @@ class KeepAliveTest {
             int before = extended.get();
             Awaitility.await().atMost(Duration.ofSeconds(40)).until(() -> extended.get() > before + 100);
             assertThat(others).allMatch(Lease::isHeld);
-            assertThat(provider.overlaps).as("two beats of one lease at a time").hasValue(0);
+            assertThat(provider.mostAtOnce)
+                    .as("beats of one lease at a time: one that listens, and a short one")
+                    .hasValue(2);
         }
     }
 

@@ -13,6 +13,7 @@ import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.junit.jupiter.api.Test;
@@ -61,7 +62,8 @@ public class LeaseInterleavingTest {
         LeaseGuard guard =
                 new LeaseGuard(spec.key(), new LeaseId(1, 2), holder, new FencingToken(1, 1), TTL, Instant.EPOCH);
         ValidityWindow window = ValidityWindow.of(validity.start(), timing, TTL);
-        return new HeldLease(spec, timing, guard, window, validity, (over, reason) -> {});
+        return new HeldLease(
+                spec, timing, guard, window, validity, new HeartbeatTries(new Semaphore(0)), (over, reason) -> {});
     }
 
     /** A beat is sent and answered at this instant; false if it revived nothing. */

@@ -13,7 +13,7 @@ class TimingTest {
     private static final Duration LONG = Duration.ofSeconds(8);
 
     private final Timing timing =
-            Timing.of(LeaseSpec.of("a").ttl(Duration.ofSeconds(8)), new ScriptedProvider(new ManualClock()).traits());
+            Timing.of(LeaseSpec.of("a").ttl(Duration.ofSeconds(10)), new ScriptedProvider(new ManualClock()).traits());
 
     @Test
     void r6_2_aHeartbeatMayTakeLongerAfterEachMiss() {
@@ -34,7 +34,7 @@ class TimingTest {
         assertThat(minute.requestTimeout(1)).hasSeconds(10);
         assertThat(minute.requestTimeout(2)).hasSeconds(20);
         assertThat(minute.requestTimeout(Integer.MAX_VALUE)).hasSeconds(24);
-        assertThat(timing.requestTimeout(0)).hasMillis(3_200);
+        assertThat(timing.requestTimeout(0)).hasSeconds(4);
     }
 
     /** With 5 s left a try of 4 s that gets no answer would be followed by one of 1 s at most. */

@@ -22,9 +22,6 @@ import java.util.function.Supplier;
 /** The store as one machine reaches it. Each call blocks in virtual time until its answer or its timeout. */
 final class Connection implements RecordStore {
 
-    /** A driver gives up after so many seconds, whatever the timeout. */
-    private static final double LONGEST_CALL = 10;
-
     private final World world;
     private final Server server;
     private final Scenario scenario;
@@ -152,7 +149,7 @@ final class Connection implements RecordStore {
                 }
             });
             VirtualTime.Event timer = world.time.after(
-                    Math.min(LONGEST_CALL, VirtualTime.seconds(timeout)) / machine.rate,
+                    Math.min(scenario.longestCall, VirtualTime.seconds(timeout)) / machine.rate,
                     () -> end.accept(Optional.empty()));
             world.network.send(new Message(machine, Leg.REQUEST, what), () -> {
                 if (server.isUp()) {

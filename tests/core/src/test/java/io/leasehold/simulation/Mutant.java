@@ -57,8 +57,7 @@ enum Mutant {
     FORGOTTEN_BY_THE_WALL_CLOCK("recordstore/Cleanup.java", "return remaining.isZero();", "return true;"),
     DEAD_WAITERS_KEEP_A_RECORD("recordstore/Cleanup.java", "record.toBuilder().queue(List.of()).build()", "record"),
     SESSION_DROPS_LIVING_LEASES("recordstore/OwnSession.java", "(BitSet) keeps.clone()", "new BitSet()"),
-    SESSION_NAMED_BEFORE_IT_EXISTS(
-            "recordstore/Protocol.java", "&& slot.get().session().create(timeout.dividedBy(2))", ""),
+    SESSION_NAMED_BEFORE_IT_EXISTS("recordstore/Protocol.java", "&& slot.get().session().create(timeout)", ""),
     MISSING_SESSION_COUNTS_AS_DEAD("recordstore/Memory.java", "session.beat() == 0 && ofSession", "false && ofSession");
 
     final String file;

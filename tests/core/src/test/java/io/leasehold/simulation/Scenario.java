@@ -45,6 +45,9 @@ final class Scenario {
 
     double pollInterval = 0.02;
 
+    /** A driver gives up after so long, whatever the timeout. */
+    double longestCall = 10;
+
     int clients = 2;
     double roundTrip = 0.002;
     double slowestRoundTrip = 0.002;

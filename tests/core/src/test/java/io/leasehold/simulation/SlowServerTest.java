@@ -3,6 +3,7 @@ package io.leasehold.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Lease;
+import io.leasehold.Lease.LeaseState;
 import io.leasehold.LeaseSpec;
 import io.leasehold.simulation.Network.Leg;
 import io.leasehold.simulation.Scenario.Notifies;
@@ -10,10 +11,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A server that answers every request, but late. */
 class SlowServerTest {
@@ -84,6 +88,79 @@ class SlowServerTest {
             answerLate(late);
             world.time.pass(120);
             assertThat(leases).allMatch(Lease::isHeld);
+        });
+    }
+
+    static Stream<Arguments> holders() {
+        return Stream.of(3, 15, 30, 60, 300, 3_600)
+                .flatMap(ttl -> Stream.of(1, 7, 100).map(count -> Arguments.of(ttl, count)));
+    }
+
+    private List<Lease> hold(int ttl, int count) throws InterruptedException {
+        Node node = world.node("node");
+        List<Lease> leases = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            LeaseSpec spec = LeaseSpec.of("order/" + i).ttl(Duration.ofSeconds(ttl));
+            leases.add(node.client.tryAcquire(spec).orElseThrow());
+        }
+        return leases;
+    }
+
+    /** The server turns slow before the first heartbeat, before the second, and at several moments after leases have joined a session. */
+    @ParameterizedTest
+    @MethodSource("holders")
+    void r6_2_leasesOutlastRoundTripsOf35PercentOfTheTtl(int ttl, int count) {
+        scenario.ttl = ttl;
+        scenario.longestCall = Scenario.FOREVER;
+        for (double roundTrip : List.of(0.06, 0.12, 0.18, 0.24, 0.3, 0.35)) {
+            for (double from : List.of(0.1, 0.3, 0.59, 0.7)) {
+                scenario.refusalsShowRecord = !scenario.refusalsShowRecord;
+                play(() -> {
+                    List<Lease> leases = hold(ttl, count);
+                    world.time.pass(from * ttl);
+                    world.network.steer(message -> new double[] {roundTrip * ttl / 2});
+                    world.time.pass(4.0 * ttl);
+                    assertThat(leases)
+                            .as("%s ttl from %s ttl on", roundTrip, from)
+                            .allMatch(Lease::isHeld);
+                });
+            }
+        }
+    }
+
+    /** The heartbeat that listens never gets an answer, so the short tries beside it must find the end of the outage. */
+    @ParameterizedTest
+    @MethodSource("holders")
+    void r6_2_leasesOutlastRequestsThatVanish(int ttl, int count) {
+        scenario.ttl = ttl;
+        scenario.longestCall = Scenario.FOREVER;
+        for (Leg lost : List.of(Leg.REQUEST, Leg.ANSWER)) {
+            for (double from : List.of(0.18, 0.78)) {
+                play(() -> {
+                    List<Lease> leases = hold(ttl, count);
+                    world.time.pass(from * ttl);
+                    world.network.steer(message -> message.leg() == lost ? new double[0] : world.network.calm(message));
+                    world.time.pass(0.42 * ttl);
+                    world.network.steer(world.network::calm);
+                    world.time.pass(2.0 * ttl);
+                    assertThat(leases).as("%s lost from %s ttl on", lost, from).allMatch(Lease::isHeld);
+                });
+            }
+        }
+    }
+
+    @Test
+    void r6_2_aServerThatIsKnownToBeSlowGetsNoSecondTries() {
+        play(() -> {
+            List<Lease> leases = hold(15, 1);
+            world.network.steer(message -> new double[] {2.5});
+            world.time.pass(15);
+            long before = world.server.requests;
+            world.time.pass(100);
+            assertThat(world.server.requests - before)
+                    .as("heartbeats of 5 s each")
+                    .isEqualTo(20);
+            assertThat(leases).extracting(Lease::state).containsOnly(LeaseState.SAFE);
         });
     }
 

@@ -61,6 +61,7 @@ final class World {
         Chance chance = new Chance(seed);
         Scenario scenario = Scenario.of(chance);
         scenario.addNewKeys(seed);
+        scenario.longestCall = seed % 4 == 1 ? scenario.longestCall : Scenario.FOREVER;
         if (seed % 5 == 0) {
             scenario.addRestore(chance);
         }
