@@ -15,6 +15,7 @@ import io.leasehold.servers.ZooKeeperLauncher;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.zookeeper.Version;
@@ -44,6 +46,23 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
                     ? Path.of("benchmarks", "target")
                     : Path.of("target"))
             .toAbsolutePath();
+
+    private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:(\\d+)");
+
+    /** Where the clients connect, if this is one server on this machine. */
+    InetSocketAddress address() {
+        List<String> ports =
+                ADDRESS.matcher(uri).results().map(found -> found.group(1)).toList();
+        if (ports.size() != 1) {
+            throw new IllegalArgumentException("a proxy needs one server on 127.0.0.1; the URI names " + ports.size());
+        }
+        return new InetSocketAddress("127.0.0.1", Integer.parseInt(ports.get(0)));
+    }
+
+    /** The URI for clients that reach this server through a proxy. */
+    String uriAt(InetSocketAddress proxy) {
+        return ADDRESS.matcher(uri).replaceFirst("127.0.0.1:" + proxy.getPort());
+    }
 
     /** Uses the server that an environment variable names. Starts one if the variable is not set. */
     static Server given(String variable, Callable<Server> start) throws Exception {

@@ -36,6 +36,9 @@ final class EtcdConnection implements AutoCloseable {
     /** After so long without a request a proxy may have forgotten the connection, without telling either side. */
     private static final Duration IDLE = Duration.ofSeconds(5);
 
+    /** On a slow cluster, the time of a heartbeat does not suffice for a probe before it. If it leads nowhere, its second try finds that out. */
+    private static final Duration IDLE_BEFORE_HEARTBEAT = Duration.ofMinutes(3);
+
     /** Ends calls that nobody waits for, such as the authentication for a watch. */
     private static final Duration LONGEST_CALL = Duration.ofSeconds(10);
 
@@ -151,8 +154,14 @@ final class EtcdConnection implements AutoCloseable {
      */
     <T> T write(Function<EtcdClient, CompletableFuture<T>> request, Duration timeout)
             throws InterruptedException, ExecutionException, TimeoutException {
+        return write(request, false, timeout);
+    }
+
+    <T> T write(Function<EtcdClient, CompletableFuture<T>> request, boolean isHeartbeat, Duration timeout)
+            throws InterruptedException, ExecutionException, TimeoutException {
         Deadline deadline = Members.after(timeout);
-        if (members != null && clock.nanoTime() - lastAnswer > IDLE.toNanos() && !awaitMember(client(), deadline)) {
+        Duration idle = isHeartbeat ? IDLE_BEFORE_HEARTBEAT : IDLE;
+        if (members != null && clock.nanoTime() - lastAnswer > idle.toNanos() && !awaitMember(client(), deadline)) {
             throw EtcdErrors.ofRead(
                     "looking for a member of etcd that has a leader",
                     members.lastFailure().orElseGet(() -> timedOut(deadline)));

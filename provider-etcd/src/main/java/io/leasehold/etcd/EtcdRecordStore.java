@@ -172,6 +172,7 @@ final class EtcdRecordStore implements RecordStore {
         TxnResponse response = commit(
                 "writing '" + key + "' to etcd",
                 txn -> txn.If(has(path, expected)).Then(puts(path, record)).Else(Op.get(path, GetOption.DEFAULT)),
+                new Write(key, expected, record).isHeartbeat(),
                 timeout);
         return response.isSucceeded()
                 ? Written.as(Version.of(response.getHeader().getRevision())) // that of all that the Txn puts
@@ -207,8 +208,13 @@ final class EtcdRecordStore implements RecordStore {
     }
 
     private TxnResponse commit(String what, UnaryOperator<Txn> write, Duration timeout) throws InterruptedException {
+        return commit(what, write, false, timeout);
+    }
+
+    private TxnResponse commit(String what, UnaryOperator<Txn> write, boolean isHeartbeat, Duration timeout)
+            throws InterruptedException {
         try {
-            return sameLife(connection.write(client -> write.apply(client.txn()).commit(), timeout));
+            return sameLife(connection.write(client -> write.apply(client.txn()).commit(), isHeartbeat, timeout));
         } catch (ExecutionException | TimeoutException e) {
             throw EtcdErrors.ofWrite(what, e);
         }

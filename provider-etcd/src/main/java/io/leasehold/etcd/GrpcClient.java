@@ -111,7 +111,7 @@ final class GrpcClient implements EtcdClient {
         NettyChannelBuilder builder = NettyChannelBuilder.forTarget(target)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, LONGEST_CONNECT_MILLIS)
                 .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(5, TimeUnit.SECONDS)
+                .keepAliveTimeout(2, TimeUnit.MINUTES) // it ends all calls, also a heartbeat whose answer is only late
                 .keepAliveWithoutCalls(false) // etcd closes a connection that pings without a call
                 .defaultLoadBalancingPolicy(BALANCER)
                 .intercept(options.interceptors());

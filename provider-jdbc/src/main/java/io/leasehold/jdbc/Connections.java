@@ -20,6 +20,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,11 +41,15 @@ final class Connections implements AutoCloseable {
     /** So much later than the caller, the thread gives up. A late answer saves the connection, and a slow server takes long to give a new one. */
     private static final int SLACK_MILLIS = 5_000;
 
+    /** Of the heartbeats that are under way, only so many wait for longer than the slack. If they get no answer, their second tries need threads. */
+    private static final int MOST_PATIENT = MOST / 2;
+
     private static final Duration JUST_NOW = Duration.ofMillis(100);
 
     private final ConnectionSupply supply;
     private final LeaseClock clock;
     private final ParallelRequests threads;
+    private final AtomicInteger heartbeats = new AtomicInteger();
     private volatile Answered lastAnswer = new Answered(0, 0);
 
     private record Answered(long atNanos, long tookNanos) {}
@@ -64,11 +69,11 @@ final class Connections implements AutoCloseable {
         }
     }
 
-    /** May have an unknown outcome without harm. A ping before each one would double the requests of a client that only holds leases. */
+    /** May have an unknown outcome without harm. On a slow server, its time does not suffice for a ping before it. */
     interface Heartbeat<T> extends Request<T> {
         @Override
         default Duration trustsSilence() {
-            return Duration.ofSeconds(10);
+            return Duration.ofMinutes(3);
         }
     }
 
@@ -216,28 +221,38 @@ final class Connections implements AutoCloseable {
     private <T> T sendOn(Connection connection, Request<T> request, AtomicBoolean isDecided, Deadline deadline)
             throws SQLException {
         long left = deadline.left().toMillis();
-        if (left <= 0 || (request instanceof Heartbeat && wouldBeLate(deadline)) || isDecided.getAndSet(true)) {
+        if (left <= 0 || wouldBeLate(request, deadline) || isDecided.getAndSet(true)) {
             throw new LeaseUnavailableException("there was no time left to ask the database");
         }
         int usual = connection.getNetworkTimeout();
-        connection.setNetworkTimeout(Runnable::run, (int) Math.min(left + SLACK_MILLIS, Integer.MAX_VALUE));
+        int own = request instanceof Heartbeat ? 1 : 0;
+        boolean isPatient = heartbeats.addAndGet(own) <= MOST_PATIENT || own == 0;
+        long longest = (isPatient ? left : Math.min(left, SLACK_MILLIS)) + SLACK_MILLIS;
         try {
+            connection.setNetworkTimeout(Runnable::run, (int) Math.min(longest, Integer.MAX_VALUE));
             long start = clock.nanoTime();
             T answer = request.on(connection);
             long end = clock.nanoTime();
             lastAnswer = new Answered(end, end - start);
             return answer;
         } finally {
+            heartbeats.addAndGet(-own);
             if (!connection.isClosed()) {
                 connection.setNetworkTimeout(Runnable::run, usual); // not every pool does it
             }
         }
     }
 
-    /** After a late answer, the next heartbeat would have to read first. One that was never sent is simply sent again, with a new timeout. */
-    private boolean wouldBeLate(Deadline deadline) {
+    /**
+     * After a late answer, the next heartbeat would have to read first. One that was never sent is simply sent again, with a new timeout. And a request
+     * that has waited for the connection of a slow one must not keep it from the next heartbeat for nothing.
+     */
+    private boolean wouldBeLate(Request<?> request, Deadline deadline) {
         Answered last = lastAnswer;
-        return clock.nanoTime() - last.atNanos() < JUST_NOW.toNanos()
+        long sinceAnswer = clock.nanoTime() - last.atNanos();
+        boolean hasWaited = deadline.timeout().minus(deadline.left()).compareTo(JUST_NOW) > 0;
+        return (hasWaited || request instanceof Heartbeat)
+                && sinceAnswer < JUST_NOW.toNanos()
                 && deadline.left().toNanos() < last.tookNanos();
     }
 

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -147,6 +148,8 @@ final class Server {
         RedisAsyncCommands<String, byte[]> redis = connection.join().async();
         RedisFuture<List<Object>> script = call.send(redis);
         RedisFuture<Long> replicated = by.equals(grants) && needed > 0 ? waitFor(needed, redis, deadline) : null;
+        int heartbeats = call.isHeartbeat() ? 1 : 0;
+        by.awaitedHeartbeats.addAndGet(heartbeats);
         Answer answer;
         try {
             answer = heard(by, Answer.of(Failure.await(deadline, script.toCompletableFuture()), needed));
@@ -162,6 +165,7 @@ final class Server {
             }
             throw e;
         } finally {
+            by.awaitedHeartbeats.addAndGet(-heartbeats);
             script.cancel(true); // what was not sent yet may not be sent later
         }
         return replicated == null || !answer.isWritten() ? answer : confirmed(answer, replicated, deadline);
@@ -261,8 +265,9 @@ final class Server {
     private final class Line {
 
         private static final Duration SILENCE = Duration.ofSeconds(2);
-        /** On a slow server, the time of a heartbeat does not suffice for a PING before it. */
-        private static final Duration SILENCE_BEFORE_HEARTBEAT = Duration.ofSeconds(10);
+
+        /** On a slow server, the time of a heartbeat does not suffice for a PING before it. If it leads nowhere, its second try finds that out. */
+        private static final Duration SILENCE_BEFORE_HEARTBEAT = Duration.ofMinutes(3);
 
         private static final Duration SHORTEST_PING = Duration.ofSeconds(1);
 
@@ -272,6 +277,11 @@ final class Server {
 
         /** Whether a request got no answer since the last one that did. */
         private volatile boolean isSuspect;
+
+        private final AtomicInteger awaitedHeartbeats = new AtomicInteger();
+
+        /** The connection that takes this one's place unless this one answers first; else null. */
+        private @Nullable CompletableFuture<StatefulRedisConnection<String, byte[]>> rival;
 
         private boolean isClosed;
 
@@ -300,11 +310,34 @@ final class Server {
                 servers.using(Server.this, connection);
                 return attempt;
             } catch (Failure e) {
-                if (attempt.isDone() || isSilentFor(servers.connectTimeout())) {
+                if (awaitedHeartbeats.get() > 0) {
+                    challenge(attempt);
+                } else if (attempt.isDone() || isSilentFor(servers.connectTimeout())) {
                     renew(attempt);
                 }
                 throw Failure.notSent(e.reason());
             }
+        }
+
+        /** The server may only be slow, and the answer to a heartbeat on its way. So the connection stays until a new one does better. */
+        private synchronized void challenge(CompletableFuture<StatefulRedisConnection<String, byte[]>> silent) {
+            if (silent != made || rival != null || isClosed) {
+                return;
+            }
+            long heardBefore = heardNanos;
+            CompletableFuture<RedisURI> at = address.get();
+            CompletableFuture<StatefulRedisConnection<String, byte[]>> next = servers.connect(Server.this, at);
+            rival = next;
+            var unused = next.whenComplete((connection, failure) -> {
+                synchronized (this) {
+                    rival = null;
+                    boolean wins = failure == null && silent == made && heardNanos == heardBefore;
+                    if (wins) {
+                        use(at, next);
+                    }
+                    var unusedToo = Servers.closed(wins ? silent : next);
+                }
+            });
         }
 
         /** A server that needs more than half of the time for a PING could not answer the request either. */
@@ -319,12 +352,19 @@ final class Server {
                 renew(made); // it would come back at the same address, where another server may be by then
             }
             if (made == null) {
-                servers.subscriptions().renew(Server.this); // if the former connection led nowhere, so does theirs
-                to = address.get();
-                made = servers.connect(Server.this, to);
-                heard();
+                CompletableFuture<RedisURI> at = address.get();
+                return use(at, servers.connect(Server.this, at));
             }
             return made;
+        }
+
+        private CompletableFuture<StatefulRedisConnection<String, byte[]>> use(
+                CompletableFuture<RedisURI> at, CompletableFuture<StatefulRedisConnection<String, byte[]>> connection) {
+            servers.subscriptions().renew(Server.this); // if the former connection led nowhere, so does theirs
+            to = at;
+            made = connection;
+            heard();
+            return connection;
         }
 
         synchronized void renewUnlessTo(RedisURI now) {

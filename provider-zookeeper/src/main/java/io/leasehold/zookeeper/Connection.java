@@ -6,6 +6,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -26,8 +27,14 @@ import org.slf4j.LoggerFactory;
  * @param renewsSessions whether there is another client after the end of a session
  * @param servers names the servers for people
  * @param onClose ends the client, if it is ours
+ * @param forHeartbeats opens a {@link HeartbeatConnection}, if there is to be one
  */
-record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<String> servers, Runnable onClose) {
+record Connection(
+        Callable<ZooKeeper> client,
+        boolean renewsSessions,
+        Supplier<String> servers,
+        Runnable onClose,
+        Optional<Supplier<Connection>> forHeartbeats) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     private static final Duration CLOSING = Duration.ofSeconds(2);
@@ -35,7 +42,8 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
 
     /** Uses a client that the application closes. */
     static Connection borrowed(ZooKeeper client) {
-        return new Connection(() -> client, false, () -> "the servers of the client that was handed in", () -> {});
+        return new Connection(
+                () -> client, false, () -> "the servers of the client that was handed in", () -> {}, Optional.empty());
     }
 
     /** Uses a started framework that the application closes. */
@@ -56,7 +64,12 @@ record Connection(Callable<ZooKeeper> client, boolean renewsSessions, Supplier<S
                 () -> curator.getZookeeperClient().getZooKeeper(),
                 true,
                 () -> curator.getZookeeperClient().getCurrentConnectionString(),
-                onClose);
+                onClose,
+                Optional.empty());
+    }
+
+    Connection withHeartbeatsOver(Supplier<Connection> second) {
+        return new Connection(client, renewsSessions, servers, onClose, Optional.of(second));
     }
 
     /** If a server stands still, closing takes until its connection times out. Nobody waits for that long. */

@@ -110,12 +110,21 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
     public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         Layout layout = layout(settings);
         return ZooKeeperLeases.open(
-                Connection.owned(client(settings)),
+                connection(settings),
                 layout,
                 acl(settings),
                 startsForgetting(settings),
                 settings.get(CONNECT_TIMEOUT),
                 context);
+    }
+
+    /** Whoever sets the session timeout gets one session with that timeout. */
+    private static Connection connection(ProviderSettings given) {
+        Connection usual = Connection.owned(client(given));
+        int longMillis = Math.toIntExact(HeartbeatConnection.SESSION_TIMEOUT.toMillis());
+        return given.others(List.of()).containsKey(SESSION_TIMEOUT.name())
+                ? usual
+                : usual.withHeartbeatsOver(() -> Connection.owned(client(given).sessionTimeoutMs(longMillis)));
     }
 
     static boolean startsForgetting(ProviderSettings given) {

@@ -80,6 +80,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     private static final int SEQUENCE_DIGITS = 10;
 
     final Connection connection;
+    private final HeartbeatConnection heartbeats;
     private final Layout layout;
     private final NewZnodes newZnodes;
     private final Watches watches;
@@ -98,6 +99,7 @@ final class ZooKeeperRecordStore implements RecordStore {
 
     /** Closes the connection when it is closed. {@link #prepare} comes first. */
     ZooKeeperRecordStore(Connection connection, Layout layout, NewZnodes newZnodes) {
+        this.heartbeats = new HeartbeatConnection(connection.forHeartbeats());
         this.connection = connection;
         this.watches = new Watches(connection);
         this.layout = layout;
@@ -110,18 +112,26 @@ final class ZooKeeperRecordStore implements RecordStore {
             throws InterruptedException {
         byte[] json = RecordCodec.encode(record);
         String path = layout.pathOf(key);
-        return write(
-                key,
-                timeout,
-                (zk, deadline) -> written(
-                        expected.equals(Version.ABSENT)
-                                ? create(zk, path, json, List.of(), deadline)
-                                : guards.send(
-                                        zk,
-                                        path,
-                                        ZnodeVersion.of(expected),
-                                        deadline,
-                                        seen -> replace(zk, path, seen, json, record.mailbox(), deadline))));
+        Request<Written> request = (zk, deadline) -> written(
+                expected.equals(Version.ABSENT)
+                        ? create(zk, path, json, List.of(), deadline)
+                        : guards.send(
+                                zk,
+                                path,
+                                ZnodeVersion.of(expected),
+                                deadline,
+                                seen -> replace(zk, path, seen, json, record.mailbox(), deadline)));
+        boolean isHeartbeat = new Write(key, expected, record).isHeartbeat();
+        Optional<ZooKeeper> patient = isHeartbeat ? heartbeats.begin() : Optional.empty();
+        return patient.isPresent() ? heartbeat(key, timeout, patient.get(), request) : write(key, timeout, request);
+    }
+
+    private Written heartbeat(String key, Duration timeout, ZooKeeper patient, Request<Written> request)
+            throws InterruptedException {
+        Written answer =
+                send("writing '" + key + "'", timeout, Written.REFUSED, deadline -> request.send(patient, deadline));
+        heartbeats.answered();
+        return answer;
     }
 
     private static Written written(ZnodeVersion version) {
@@ -137,10 +147,20 @@ final class ZooKeeperRecordStore implements RecordStore {
     }
 
     private <T> T change(String what, Duration timeout, T ifRefused, Request<T> request) throws InterruptedException {
+        long sent = HeartbeatConnection.now();
+        T answer = send(what, timeout, ifRefused, deadline -> request.send(connected(what, deadline), deadline));
+        heartbeats.usualAnswered(sent, true);
+        return answer;
+    }
+
+    private interface Change<T> {
+        T send(Deadline deadline) throws InterruptedException;
+    }
+
+    private <T> T send(String what, Duration timeout, T ifRefused, Change<T> change) throws InterruptedException {
         Deadline deadline = Connection.deadline(timeout);
         try {
-            return Retries.within(
-                    timeout, Requests::isTurnedAway, left -> request.send(connected(what, deadline), deadline));
+            return Retries.within(timeout, Requests::isTurnedAway, left -> change.send(deadline));
         } catch (CompletionException e) {
             if (Requests.isRefused(e)) {
                 return ifRefused;
@@ -409,7 +429,10 @@ final class ZooKeeperRecordStore implements RecordStore {
         try {
             return Retries.within(timeout, Requests::isPassing, left -> {
                 ZooKeeper zk = connected(what, deadline);
-                return deadline.await(question.send(zk, catchUp(zk)));
+                long sent = HeartbeatConnection.now();
+                T answer = deadline.await(question.send(zk, catchUp(zk)));
+                heartbeats.usualAnswered(sent, false);
+                return answer;
             });
         } catch (CompletionException e) {
             throw Requests.ofRead(what, e);
@@ -610,7 +633,7 @@ final class ZooKeeperRecordStore implements RecordStore {
     public void close() {
         if (isClosed.compareAndSet(false, true)) {
             watches.close();
-            connection.onClose().run();
+            heartbeats.closeWith(connection);
         }
     }
 

@@ -1,0 +1,126 @@
+package io.leasehold.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseSpec;
+import io.leasehold.tck.FaultProxy;
+import io.leasehold.tck.FaultProxy.Direction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** No limit of a driver ends a lease that its window covers. All servers run at once, because the test mostly waits. */
+@Tag("slow")
+class SlowStoreTest {
+
+    /** So long that a connection is idle between two heartbeats, by the measure of each provider. */
+    private static final Duration TTL = Duration.ofSeconds(60);
+
+    private static final Duration ROUND_TRIP = TTL.multipliedBy(35).dividedBy(100);
+
+    private enum Fault {
+        LATE_ANSWERS,
+        /** As a load balancer does it, without a word to either side. */
+        FORGOTTEN_CONNECTION
+    }
+
+    @Test
+    @Timeout(600)
+    void r6_2_leasesOutlastLateAnswersAndForgottenConnections() throws Exception {
+        List<Holder> holders = new ArrayList<>();
+        try (Server redis = Server.redis();
+                Server etcd = Server.etcd(1);
+                Server zooKeeper = Server.zooKeeper();
+                Server postgresql = Server.postgresql()) {
+            try {
+                for (Server server : List.of(redis, etcd, zooKeeper, postgresql)) {
+                    for (Fault fault : Fault.values()) {
+                        holders.add(new Holder(server, fault, 1));
+                        holders.add(new Holder(server, fault, 100));
+                    }
+                }
+                await().atMost(TTL).until(() -> holders.stream().allMatch(holder -> holder.hasHeartbeats(2)));
+                holders.forEach(Holder::suffer);
+                await().atMost(TTL.multipliedBy(3))
+                        .until(() -> holders.stream().allMatch(holder -> holder.hasLost() || holder.hasHeartbeats(3)));
+                assertThat(holders).filteredOn(Holder::hasLost).isEmpty();
+            } finally {
+                holders.forEach(Holder::close);
+            }
+        }
+    }
+
+    /** A client behind a proxy of its own. */
+    private static final class Holder implements AutoCloseable {
+        private final String name;
+        private final Fault fault;
+        private final FaultProxy proxy;
+        private final LeaseClient client;
+        private final List<Lease> leases = new ArrayList<>();
+        private final AtomicInteger heartbeats = new AtomicInteger();
+
+        /** Only heartbeats that took so long are counted, so a fault that misses its client fails the test. */
+        private volatile Duration countsFrom = Duration.ZERO;
+
+        Holder(Server server, Fault fault, int count) throws InterruptedException {
+            this.name = server.uri() + ", " + fault + ", " + count + " leases";
+            this.fault = fault;
+            this.proxy = FaultProxy.to(server.address());
+            this.client = LeaseClient.builder()
+                    .uri(server.uriAt(proxy.address()))
+                    .listener(event -> {
+                        if (event instanceof LeaseEvent.Extended extended
+                                && extended.took().compareTo(countsFrom) >= 0) {
+                            heartbeats.incrementAndGet();
+                        }
+                    })
+                    .open();
+            for (int i = 0; i < count; i++) {
+                leases.add(client.acquire(
+                        LeaseSpec.of(fault + "/" + count + "/" + i).ttl(TTL), TTL));
+            }
+        }
+
+        void suffer() {
+            if (fault == Fault.LATE_ANSWERS) {
+                Duration oneWay = ROUND_TRIP.dividedBy(2);
+                proxy.delay(Direction.TO_SERVER, oneWay, oneWay);
+                proxy.delay(Direction.TO_CLIENT, oneWay, oneWay);
+                countsFrom = ROUND_TRIP;
+            } else {
+                for (int i = 0; i < Math.min(2, proxy.openConnections()); i++) {
+                    proxy.hold(Direction.TO_SERVER, message -> true);
+                }
+            }
+            heartbeats.set(0);
+        }
+
+        boolean hasHeartbeats(int ofEachLease) {
+            return heartbeats.get() >= ofEachLease * leases.size();
+        }
+
+        boolean hasLost() {
+            return !leases.stream().allMatch(Lease::isHeld);
+        }
+
+        @Override
+        public void close() {
+            proxy.heal();
+            client.close();
+            proxy.close();
+        }
+
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+}
