@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -7,6 +8,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 
 /**
@@ -18,6 +20,7 @@ import java.util.function.Consumer;
 final class VirtualTime {
 
     private static final double NANOS = 1e9;
+    private static final ThreadFactory THREADS = threads();
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final Deque<Worker> idle = new ArrayDeque<>();
@@ -64,25 +67,37 @@ final class VirtualTime {
 
     private Worker nextWorker;
 
-    private final class Worker extends Thread {
+    private Worker running;
+
+    private final class Worker implements Runnable {
         private final Semaphore go = new Semaphore(0);
         private Runnable task;
-
-        Worker() {
-            super("simulation");
-            setDaemon(true);
-        }
 
         @Override
         public void run() {
             go.acquireUninterruptibly();
             while (!isOver) {
+                running = this;
                 Runnable mine = task;
                 task = null;
                 perform(mine);
                 runEvents(this, true);
             }
             ended.release();
+        }
+    }
+
+    /** Virtual threads switch several times faster. Before Java 24, one that blocks within a monitor would stop the others. */
+    private static ThreadFactory threads() {
+        if (Runtime.version().feature() < 24) {
+            return task -> DaemonThreads.of("simulation", task);
+        }
+        try {
+            return (ThreadFactory) Class.forName("java.lang.Thread$Builder")
+                    .getMethod("factory")
+                    .invoke(Thread.class.getMethod("ofVirtual").invoke(null));
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("there are no virtual threads", e);
         }
     }
 
@@ -121,9 +136,10 @@ final class VirtualTime {
     /** Blocks the calling task until an event calls what {@code waker} was given, as the last thing that it does. */
     void await(Consumer<Runnable> waker) {
         if (!isOver) {
-            Worker me = (Worker) Thread.currentThread();
+            Worker me = running;
             waker.accept(() -> nextWorker = me);
             runEvents(me, false);
+            running = me;
         }
         if (isOver) {
             throw new WorldEnded();
@@ -167,7 +183,7 @@ final class VirtualTime {
         }
         Worker worker = new Worker();
         workers.add(worker);
-        worker.start();
+        THREADS.newThread(worker).start();
         return worker;
     }
 
