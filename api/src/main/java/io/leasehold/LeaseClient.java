@@ -337,6 +337,18 @@ public interface LeaseClient extends AutoCloseable {
         Builder shareHeartbeatsFrom(int leases);
 
         /**
+         * How many turns in a row the callers of this client may take at a busy key while other clients wait; 1 if not set, which keeps the order. It
+         * only applies to stores without {@link Capability#PUSH_WATCH}, where a key that goes to another client is idle until that client's next poll.
+         * No further turn begins once the client has had the key for two poll intervals.
+         *
+         * @param turns at least 1. A waiter of another client is overtaken up to so many times as often
+         * @throws IllegalArgumentException if it is below 1
+         */
+        default Builder localTurns(int turns) {
+            return this;
+        }
+
+        /**
          * Opens the client. The caller closes it.
          *
          * @throws IllegalStateException if no provider was named

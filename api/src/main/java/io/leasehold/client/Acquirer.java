@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A grant becomes a lease if its window is still open, and if its token is above all that were seen before.
  *   <li>If somebody else has the key, {@link Waiters} puts the caller into the {@link WaitQueue} of the key. Only the first caller there sends requests, and has a place in the
  *       queue of the record. So clients take turns however many threads they have (rules 9.1 to 9.5).
+ *   <li>If this client has the key itself, its release takes that caller along: one write frees the key and joins the queue ({@link ShortHolds}).
  * </ol>
  */
 final class Acquirer {
@@ -182,7 +183,7 @@ final class Acquirer {
         long term = lowestTerm.termOf(spec); // the application's code: if it fails, the caller keeps its place
         Attempt inQueue = queues ? caller.place.getAndSet(null) : null;
         if (inQueue != null && inQueue.request.term() == term) {
-            return askAgain(inQueue);
+            return inQueue.answer == null ? askAgain(inQueue) : inQueue;
         }
         if (inQueue != null) {
             leaveQueue(inQueue);
@@ -224,6 +225,11 @@ final class Acquirer {
     }
 
     private AcquireResult send(Attempt attempt) throws InterruptedException {
+        AcquireResult brought = attempt.answer;
+        if (brought != null) {
+            attempt.answer = null;
+            return brought;
+        }
         while (true) {
             long sentAt = clock.nanoTime();
             try {
@@ -323,6 +329,33 @@ final class Acquirer {
                 }
             }
         });
+    }
+
+    /** The first attempt of a caller without a place, for a release to send. */
+    Attempt joining(PendingAcquire caller) {
+        return next(caller, Reclaim.NEVER, true);
+    }
+
+    /** The caller's next try takes the answer. If there is no such try, the attempt is given up as any other that has a place. */
+    void joined(Attempt attempt, AcquireResult answer) {
+        attempt.answer = answer;
+        attempt.caller.place.set(attempt);
+        if (attempt.caller.result.isDone()) {
+            giveUpPlace(attempt.caller);
+        }
+    }
+
+    /** The release that took the attempt along has failed. Returns what its caller is told if its timeout ends now. */
+    LeaseException notJoined(Attempt attempt, Throwable cause) {
+        if (cause instanceof LeaseUnavailableException nothingChanged) {
+            refused(attempt, Outcome.UNAVAILABLE, String.valueOf(cause.getMessage()));
+            keys.attemptEnded(attempt.request.leaseId());
+            return nothingChanged;
+        }
+        refused(attempt, Outcome.UNKNOWN, String.valueOf(cause.getMessage()));
+        leaveQueue(attempt);
+        return new LeaseOutcomeUnknownException(
+                "acquire of '" + attempt.request.key() + "' got no answer and is given up in the background", cause);
     }
 
     /** The caller waits no longer. If its turn has come meanwhile, the key goes to the next. */

@@ -4,7 +4,9 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.client.ValidityClock.Start;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
+import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /** One lease id under way. One thread at a time uses it. */
 final class Attempt {
@@ -21,6 +23,10 @@ final class Attempt {
     int sends;
     boolean mayHaveHappened;
     boolean isGivenUp;
+
+    /** The answer that a release has brought for it, until its caller takes that instead of sending a request. */
+    @Nullable
+    AcquireResult answer;
 
     Attempt(PendingAcquire caller, AcquireRequest request, Start start) {
         this(caller, request, start, start);

@@ -72,12 +72,12 @@ final class Engine implements LeaseClient {
         this.sweeps = new SweepSchedule(provider, threads);
         this.tasks = new ScheduledTasks(threads);
         this.time = builder.clock();
-        this.releaser = new Releaser(provider, threads, clock, calls, leaseIds, this::released);
+        this.releaser = new Releaser(provider, threads, clock, calls, leaseIds, new AroundRelease());
         KeepAlive keepAlive =
                 new KeepAlive(provider, threads, clock, random, leaks, this::countHeld, builder.shareFrom);
         this.leases = new HeldLeases(threads, clock, calls, leaks, keepAlive, releaser);
         Acquirer acquirer = new Acquirer(provider, threads, clock, calls, leaseIds, leases, releaser);
-        this.waiters = new Waiters(provider, threads, clock, random, acquirer, releaser);
+        this.waiters = new Waiters(provider, threads, clock, random, acquirer, releaser, builder.localTurns);
         this.checkpointHook = new CheckpointHook(this::restoredFromCheckpoint);
         // the JVM shuts down: no new work begins here, and the application ends what it has begun
         this.shutdownHook =
@@ -86,9 +86,19 @@ final class Engine implements LeaseClient {
         new CleanupSchedule(provider, threads, clock, random, retention).start();
     }
 
-    private void released(String key, boolean isHandedOn) {
-        waiters.released(key, isHandedOn);
-        sweeps.update();
+    private final class AroundRelease implements Releaser.Listener {
+        @Override
+        public Optional<Releaser.NextCaller> takeAlong(HeldLease released) {
+            return waiters.takeAlong(released);
+        }
+
+        @Override
+        public void released(String key, boolean isHandedOn, boolean tookAlong) {
+            if (!tookAlong) {
+                waiters.released(key, isHandedOn);
+            }
+            sweeps.update();
+        }
     }
 
     void restoredFromCheckpoint() {

@@ -66,6 +66,8 @@ public final class EngineBuilder implements LeaseClient.Builder {
     /** With fewer leases, the session that keeps them together would cost more than it saves. */
     int shareFrom = 8;
 
+    int localTurns = 1;
+
     /** For {@link java.util.ServiceLoader}; applications call {@link LeaseClient#builder}. */
     public EngineBuilder() {}
 
@@ -185,6 +187,15 @@ public final class EngineBuilder implements LeaseClient.Builder {
                     "heartbeats are to be shared from " + leases + " leases on; the least is 1");
         }
         shareFrom = leases;
+        return this;
+    }
+
+    @Override
+    public EngineBuilder localTurns(int turns) {
+        if (turns < 1) {
+            throw new IllegalArgumentException("localTurns is " + turns + "; the minimum is 1");
+        }
+        localTurns = turns;
         return this;
     }
 

@@ -51,6 +51,7 @@ final class HeldLeases {
                 new HeldLease(caller.spec, caller.timing, guard, window, clock, keepAlive.newTries(), this::ended);
         KeyCache.granted(guard.leaseId());
         leases.put(guard.leaseId(), lease);
+        releaser.shortHolds.began(lease);
         threads.emit(() -> {
             long now = clock.nanoTime();
             Duration waited = Duration.ofNanos(now - caller.calledAt);
@@ -78,6 +79,9 @@ final class HeldLeases {
         leases.remove(lease.fence.leaseId());
         KeyCache.ended(lease.fence.leaseId());
         keepAlive.stop(lease);
+        if (reason != LossReason.RESIGNED) {
+            releaser.shortHolds.ended(lease.fence.key(), lease.fence.leaseId());
+        }
         Optional<Duration> limit = reason == LossReason.EXPIRED ? lease.reachedLimit() : Optional.empty();
         synchronized (lease) { // so that the end is the last that the listeners hear of it
             limit.ifPresent(length -> threads.addEvent(() -> new LeaseEvent.BeatMissed(

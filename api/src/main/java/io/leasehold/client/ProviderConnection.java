@@ -20,6 +20,8 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
+import io.leasehold.spi.WriteLeaseProvider.Join;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseAndJoinResult;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
@@ -133,14 +135,18 @@ final class ProviderConnection implements AutoCloseable {
                 throw refusal;
             }
             AcquireResult result = connected().acquire(request, timeout);
-            if (result instanceof AcquireResult.Granted granted
-                    && !(granted.guard().key().equals(request.key())
-                            && granted.guard().leaseId().equals(request.leaseId()))) {
-                throw new IllegalStateException(
-                        "the provider granted " + granted.guard().fence() + " to " + request);
-            }
+            requireAnswerTo(request, result);
             return result;
         });
+    }
+
+    private static void requireAnswerTo(AcquireRequest request, AcquireResult result) {
+        if (result instanceof AcquireResult.Granted granted
+                && !(granted.guard().key().equals(request.key())
+                        && granted.guard().leaseId().equals(request.leaseId()))) {
+            throw new IllegalStateException(
+                    "the provider granted " + granted.guard().fence() + " to " + request);
+        }
     }
 
     HeartbeatResult heartbeat(Heartbeat heartbeat, Duration timeout) throws InterruptedException {
@@ -158,6 +164,20 @@ final class ProviderConnection implements AutoCloseable {
             WriteLeaseProvider opened = provider;
             // before the connection no request was sent, so there is nothing to release
             return opened == null ? new ReleaseResult.NotHeld(Optional.empty()) : opened.release(request, timeout);
+        });
+    }
+
+    boolean canReleaseAndJoin() {
+        WriteLeaseProvider opened = provider;
+        return opened != null && opened.canReleaseAndJoin();
+    }
+
+    ReleaseAndJoinResult releaseAndJoin(ReleaseRequest request, Join next, Duration timeout)
+            throws InterruptedException {
+        return send("release of '" + request.key() + "'", () -> {
+            ReleaseAndJoinResult result = connected().releaseAndJoin(request, next, timeout);
+            requireAnswerTo(next.request(), result.next());
+            return result;
         });
     }
 

@@ -13,7 +13,9 @@ import io.leasehold.LossReason;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
+import io.leasehold.spi.WriteLeaseProvider.Join;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseAndJoinResult;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +61,7 @@ final class Releaser {
     private final Map<LeaseId, PendingRelease> pending = new ConcurrentHashMap<>();
 
     final BackgroundReleases background;
+    final ShortHolds shortHolds;
 
     Releaser(
             ProviderConnection provider,
@@ -73,11 +77,25 @@ final class Releaser {
         this.leaseIds = leaseIds;
         this.listener = listener;
         this.background = new BackgroundReleases(this, threads);
+        this.shortHolds = new ShortHolds(provider, clock);
     }
 
-    /** Learns of each release that the back end has confirmed. */
+    /** The callers of this client that wait. */
     interface Listener {
-        void released(String key, boolean isHandedOn);
+        /** Asked just before the release of a lease. */
+        Optional<NextCaller> takeAlong(HeldLease released);
+
+        /** The back end has confirmed a release. */
+        void released(String key, boolean isHandedOn, boolean tookAlong);
+    }
+
+    /** A caller whose first request travels with a release. It is told exactly one outcome. The request is never sent again. */
+    interface NextCaller {
+        Join join();
+
+        void answered(AcquireResult result);
+
+        void failed(Throwable cause);
     }
 
     /** A release that the back end has not confirmed. */
@@ -92,14 +110,17 @@ final class Releaser {
 
     /** Ends a lease and frees its key. Only now is its work over, so the key of a lease that was lost is freed here too, in the background. */
     void release(HeldLease lease) throws InterruptedException {
-        calls.run(() -> {
+        runLastCallOf(lease, () -> {
             lease.end(LossReason.RESIGNED);
             Duration hold = lease.holdLeft();
             if (lease.endReason() != LossReason.RESIGNED) {
                 releaseLost(lease, hold);
             } else if (!lease.isFreed) {
                 if (hold.isNegative() || hold.isZero()) {
-                    releaseNow(new ReleaseRequest(lease.fence.key(), lease.fence.leaseId()), lease.timing);
+                    releaseNow(
+                            new ReleaseRequest(lease.fence.key(), lease.fence.leaseId()),
+                            lease.timing,
+                            listener.takeAlong(lease));
                 } else {
                     keepTaken(lease, hold);
                 }
@@ -107,6 +128,14 @@ final class Releaser {
             }
             return lease;
         });
+    }
+
+    private @Nullable HeldLease runLastCallOf(HeldLease lease, OpenCalls.Call call) throws InterruptedException {
+        try {
+            return calls.run(call);
+        } finally {
+            shortHolds.ended(lease.fence.key(), lease.fence.leaseId());
+        }
     }
 
     void requireHoldable(Duration minimumHold) {
@@ -137,7 +166,7 @@ final class Releaser {
 
     /** As {@link #release}, for the benefit of one holder. False if the lease was over before. */
     boolean handOver(HeldLease lease, HolderId successor) throws InterruptedException {
-        HeldLease handedOver = calls.run(() -> {
+        HeldLease handedOver = runLastCallOf(lease, () -> {
             if (!lease.end(LossReason.RESIGNED)) {
                 return null;
             }
@@ -237,10 +266,15 @@ final class Releaser {
      * the lease id remains.
      */
     void releaseNow(ReleaseRequest request, Timing timing) throws InterruptedException {
+        releaseNow(request, timing, Optional.empty());
+    }
+
+    private void releaseNow(ReleaseRequest request, Timing timing, Optional<NextCaller> next)
+            throws InterruptedException {
         PendingRelease release = new PendingRelease(request, timing, clock.nanoTime());
         try {
             try {
-                send(release, timeoutOfCaller(timing, release.since));
+                send(release, next, timeoutOfCaller(timing, release.since));
             } catch (LeaseUnavailableException | LeaseOutcomeUnknownException first) {
                 if (timing.isSlow(clock.nanoTime() - release.since)) {
                     throw first;
@@ -256,25 +290,46 @@ final class Releaser {
     /** The first request may have freed the key although the second one surely did not. */
     private void sendAgain(PendingRelease release, LeaseException first) throws InterruptedException {
         try {
-            send(release, timeoutOfCaller(release.timing, release.since));
+            send(release, Optional.empty(), timeoutOfCaller(release.timing, release.since));
         } catch (LeaseUnavailableException second) {
             throw first instanceof LeaseOutcomeUnknownException ? first : second;
         }
     }
 
-    private void send(PendingRelease release, Duration timeout) throws InterruptedException {
+    private void send(PendingRelease release, Optional<NextCaller> next, Duration timeout) throws InterruptedException {
         ReleaseRequest request = release.request;
         long sent = clock.nanoTime();
         try {
-            ReleaseResult result = provider.release(request, timeout);
-            pending.remove(request.leaseId());
-            KeyCache.freed(request.leaseId());
-            emit(request, result instanceof ReleaseResult.Released ? "released" : "not held", sent);
-            listener.released(request.key(), result instanceof ReleaseResult.Released released && released.handedOn());
+            if (next.isEmpty()) {
+                confirmed(request, provider.release(request, timeout), false, sent);
+            } else {
+                ReleaseAndJoinResult both = releaseAndJoin(request, next.get(), timeout);
+                confirmed(request, both.release(), true, sent);
+                next.get().answered(both.next());
+            }
         } catch (LeaseException e) {
             emit(request, String.valueOf(e.getMessage()), sent);
             throw e;
         }
+    }
+
+    private ReleaseAndJoinResult releaseAndJoin(ReleaseRequest request, NextCaller next, Duration timeout)
+            throws InterruptedException {
+        try {
+            return provider.releaseAndJoin(request, next.join(), timeout);
+        } catch (InterruptedException | RuntimeException | Error e) {
+            next.failed(e);
+            throw e;
+        }
+    }
+
+    private void confirmed(ReleaseRequest request, ReleaseResult result, boolean tookAlong, long sent) {
+        pending.remove(request.leaseId());
+        KeyCache.freed(request.leaseId());
+        shortHolds.ended(request.key(), request.leaseId()); // before the waiters are told, or they would go on resting
+        emit(request, result instanceof ReleaseResult.Released ? "released" : "not held", sent);
+        listener.released(
+                request.key(), result instanceof ReleaseResult.Released released && released.handedOn(), tookAlong);
     }
 
     private void emit(ReleaseRequest request, String outcome, long sent) {
@@ -294,7 +349,7 @@ final class Releaser {
 
     private void retry(PendingRelease release) {
         try {
-            send(release, release.timeoutAt(clock.nanoTime()));
+            send(release, Optional.empty(), release.timeoutAt(clock.nanoTime()));
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             LOG.debug("the release of '{}' is tried again: {}", release.request.key(), e.toString());
             retryLater(release);

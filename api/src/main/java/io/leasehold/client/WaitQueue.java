@@ -1,12 +1,15 @@
 package io.leasehold.client;
 
 import io.leasehold.Durations;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
+import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
+import io.leasehold.spi.WriteLeaseProvider.Join;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -64,6 +68,10 @@ final class WaitQueue {
     private final Deque<PendingAcquire> callers = new ArrayDeque<>();
     private Watch watch = Watch.NONE;
     private long tryBegan;
+    private final LocalTurns localTurns;
+
+    /** Whether the try that is under way is a release of this client. */
+    private boolean isTakenAlong;
 
     /** The callers whose timeout has ended, and who only stay for an answer. */
     private final Set<PendingAcquire> overdue = new LinkedHashSet<>();
@@ -75,7 +83,7 @@ final class WaitQueue {
 
     // only a try writes these, and there is one at a time
     private Duration pause = FIRST_PAUSE;
-    private @Nullable LeaseRecord lastMet;
+    private volatile @Nullable LeaseRecord lastMet;
     private volatile boolean isNotified = true;
     private volatile @Nullable PendingAcquire lastRefused;
     private volatile long lastOutageAt;
@@ -89,7 +97,9 @@ final class WaitQueue {
             Acquirer acquirer,
             Releaser releaser,
             String key,
+            LocalTurns localTurns,
             Consumer<WaitQueue> onEnd) {
+        this.localTurns = localTurns;
         this.provider = provider;
         this.threads = threads;
         this.clock = clock;
@@ -137,35 +147,85 @@ final class WaitQueue {
             if (state != State.RESTING) {
                 return;
             }
+            timer.cancel();
+            first = callers.getFirst();
+            Duration rest = untilOwnRelease(first);
+            if (!rest.isZero()) {
+                timer = threads.scheduler.schedule(this::wake, rest);
+                return;
+            }
             state = State.TRYING;
+            tryBegan = clock.nanoTime();
+        }
+        first.run(() -> tryFor(first), threads);
+    }
+
+    /** How long the first caller waits for a release of this client to take it along. Not at all while somebody needs an answer. */
+    private synchronized Duration untilOwnRelease(PendingAcquire first) {
+        Optional<ShortHolds.Hold> own = overdue.isEmpty() ? releaser.shortHolds.awaitedBy(first) : Optional.empty();
+        own.ifPresent(hold -> lastMet = hold.record());
+        return own.map(ShortHolds.Hold::left).orElse(Duration.ZERO);
+    }
+
+    /** This client is about to release the key. If the first caller rests without a place, that write is its try. */
+    Optional<Releaser.NextCaller> takeAlong(HeldLease released) {
+        PendingAcquire first;
+        boolean overtakes;
+        synchronized (this) {
+            localTurns.count(released);
+            if (state != State.RESTING || !releaser.shortHolds.mayTakeAlong(callers.getFirst())) {
+                return Optional.empty();
+            }
+            state = State.TRYING;
+            isTakenAlong = true;
             tryBegan = clock.nanoTime();
             timer.cancel();
             first = callers.getFirst();
+            overtakes = localTurns.allowsAnother(provider.traits(), tryBegan);
         }
-        first.run(() -> tryFor(first), threads);
+        try {
+            return Optional.of(new TakenAlong(acquirer.joining(first), overtakes));
+        } catch (RuntimeException | Error e) { // of the application's term supplier
+            first.result.completeExceptionally(e);
+            tried(first, Rest.NONE);
+            return Optional.empty();
+        }
+    }
+
+    private final class TakenAlong implements Releaser.NextCaller {
+        private final Attempt attempt;
+        private final boolean overtakes;
+
+        TakenAlong(Attempt attempt, boolean overtakes) {
+            this.attempt = attempt;
+            this.overtakes = overtakes;
+        }
+
+        @Override
+        public Join join() {
+            return new Join(attempt.request, overtakes);
+        }
+
+        @Override
+        public void answered(AcquireResult result) {
+            acquirer.joined(attempt, result);
+            attempt.caller.run(() -> tryFor(attempt.caller), threads);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            tried(attempt.caller, noAnswer(attempt.caller, acquirer.notJoined(attempt, cause)));
+        }
     }
 
     private void tryFor(PendingAcquire first) {
         Rest rest = Rest.NONE;
         try {
             if (!first.result.isDone()) {
-                if (!first.wasRefused() && lastMet != null) {
-                    first.spec.onHeldByOther().accept(lastMet); // it may be granted at its first try
-                }
-                HeldLease lease = acquirer.tryInQueue(first);
-                pause = FIRST_PAUSE;
-                forgetOutage();
-                if (lease == null) {
-                    rest = heldByOther(first);
-                } else if (!first.result.complete(lease)) {
-                    releaser.giveBack(lease);
-                }
+                rest = ask(first);
             }
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
-            first.noAnswer(e);
-            lastOutageAt = clock.nanoTime();
-            lastRefused = first;
-            rest = noAnswer(first.timing.longestPause());
+            rest = noAnswer(first, e);
         } catch (InterruptedException e) { // by the caller that runs the try, or because the client closes
             Thread.currentThread().interrupt();
             first.result.completeExceptionally(e);
@@ -173,6 +233,27 @@ final class WaitQueue {
             first.result.completeExceptionally(e);
         }
         tried(first, rest);
+    }
+
+    private Rest ask(PendingAcquire first) throws InterruptedException {
+        Duration untilOwnRelease = untilOwnRelease(first);
+        LeaseRecord met = lastMet;
+        if (!first.wasRefused() && met != null) {
+            first.spec.onHeldByOther().accept(met); // it may be granted at its first try
+        }
+        if (!untilOwnRelease.isZero()) {
+            return new Rest(untilOwnRelease, Duration.ZERO);
+        }
+        HeldLease lease = acquirer.tryInQueue(first);
+        pause = FIRST_PAUSE;
+        forgetOutage();
+        if (lease == null) {
+            return heldByOther(first);
+        }
+        if (!first.result.complete(lease)) {
+            releaser.giveBack(lease);
+        }
+        return Rest.NONE;
     }
 
     private void forgetOutage() {
@@ -231,7 +312,11 @@ final class WaitQueue {
     }
 
     /** While the back end does not answer, each pause is twice as long as the one before, and hints are not followed. */
-    private Rest noAnswer(Duration longest) {
+    private Rest noAnswer(PendingAcquire first, LeaseException why) {
+        first.noAnswer(why);
+        lastOutageAt = clock.nanoTime();
+        lastRefused = first;
+        Duration longest = first.timing.longestPause();
         Duration now = Durations.min(pause, longest);
         pause = Durations.min(pause.multipliedBy(2), longest);
         return new Rest(now, now);
@@ -240,6 +325,7 @@ final class WaitQueue {
     private void tried(PendingAcquire first, Rest rest) {
         List<Runnable> next = new ArrayList<>();
         synchronized (this) {
+            isTakenAlong = false;
             boolean leaves = overdue.remove(first) || state == State.TRYING_LAST || first.result.isDone();
             Duration pauseNow = state == State.TRYING_HINTED ? rest.ifHinted : rest.untilNextLook;
             if (state != State.ENDED) {
@@ -267,6 +353,9 @@ final class WaitQueue {
         synchronized (this) {
             if (callers.peekFirst() == caller && state != State.RESTING) {
                 state = State.TRYING_LAST;
+                if (isTakenAlong) {
+                    limitWaitForRelease(caller);
+                }
                 return;
             }
             if (callers.peekFirst() == caller && !caller.result.isDone() && (!isNotified || lacksAnswer(caller))) {
@@ -281,6 +370,17 @@ final class WaitQueue {
             }
         }
         next.run();
+    }
+
+    /** A release may take longer than the caller's own last request would. */
+    private void limitWaitForRelease(PendingAcquire caller) {
+        Duration left =
+                Durations.max(Duration.ZERO, caller.longestLastRequest().minusNanos(clock.nanoTime() - tryBegan));
+        LeaseScheduler.Timer end = threads.scheduler.schedule(
+                () -> caller.result.completeExceptionally(new LeaseOutcomeUnknownException(
+                        "acquire of '" + key + "' got no answer in time and is given up in the background")),
+                left);
+        CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> end.cancel());
     }
 
     /** An outage from before the call is no answer, because it may be over. */

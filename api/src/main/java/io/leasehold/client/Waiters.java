@@ -31,6 +31,7 @@ final class Waiters {
     private final RandomGenerator random;
     private final Acquirer acquirer;
     private final Releaser releaser;
+    private final int localTurns;
     private final Map<Line, WaitQueue> queues = new ConcurrentHashMap<>();
 
     /** Keys that our last release granted to somebody else, until one of our callers asks. */
@@ -50,7 +51,9 @@ final class Waiters {
             ValidityClock clock,
             RandomGenerator random,
             Acquirer acquirer,
-            Releaser releaser) {
+            Releaser releaser,
+            int localTurns) {
+        this.localTurns = localTurns;
         this.provider = provider;
         this.threads = threads;
         this.clock = clock;
@@ -92,7 +95,7 @@ final class Waiters {
     }
 
     private HeldLease acquireWithinTimeout(PendingAcquire caller) throws InterruptedException {
-        if (mayBeFree(caller.spec.key()) || caller.timeout.isZero()) {
+        if (mayBeFree(caller) || caller.timeout.isZero()) {
             try {
                 HeldLease lease = acquirer.tryNow(caller);
                 if (lease != null) {
@@ -108,10 +111,16 @@ final class Waiters {
         return await(caller);
     }
 
-    /** Not if others of this client wait for the key, or if our own release has just granted it to somebody else. */
-    private boolean mayBeFree(String key) {
-        return (queues.isEmpty() || !queues.containsKey(new Line(key, false)))
-                && (handedOn.isEmpty() || handedOn.remove(key) == null);
+    /** Not if others of this client wait for the key or have just got it, or if our own release has just granted it to somebody else. */
+    private boolean mayBeFree(PendingAcquire caller) {
+        String key = caller.spec.key();
+        return queueOf(key) == null
+                && (handedOn.isEmpty() || handedOn.remove(key) == null)
+                && releaser.shortHolds.awaitedBy(caller).isEmpty();
+    }
+
+    private @Nullable WaitQueue queueOf(String key) {
+        return queues.isEmpty() ? null : queues.get(new Line(key, false));
     }
 
     /** How a call goes on that has ended with this error, if it is to wait out a holder that seems to be dead. */
@@ -173,6 +182,7 @@ final class Waiters {
                             acquirer,
                             releaser,
                             line.key(),
+                            new LocalTurns(localTurns),
                             ended -> queues.remove(line, ended)));
         } while (!queue.join(caller));
         WaitQueue joined = queue;
@@ -192,12 +202,17 @@ final class Waiters {
         }
     }
 
+    Optional<Releaser.NextCaller> takeAlong(HeldLease released) {
+        WaitQueue queue = queueOf(released.fence.key());
+        return queue == null ? Optional.empty() : queue.takeAlong(released);
+    }
+
     /** A release of this client was confirmed. Callers that wait here try at once. */
     void released(String key, boolean isHandedOn) {
         if (isHandedOn) {
             handedOn.put(key, true);
         }
-        WaitQueue queue = queues.isEmpty() ? null : queues.get(new Line(key, false));
+        WaitQueue queue = queueOf(key);
         if (queue != null) {
             queue.wake();
         }

@@ -1,7 +1,6 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.recordstore.Memory.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Version;
@@ -14,8 +13,6 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /** Grants, takes over, repeats an answer, refuses or joins the queue (rules 2.1, 2.3, 3.1 to 3.4, 4.1 to 4.3, 5.4, 10.5, 10.6). */
@@ -129,11 +126,7 @@ final class AcquireCall extends Call<AcquireResult> {
             memory.identity().ifPresent(signed::process);
         }
         if (joins(before, next)) {
-            List<Waiter> queue = new ArrayList<>(next.queue());
-            Waiter mine = queue.remove(queue.size() - 1);
-            queue.add(new Waiter(
-                    mine.leaseId(), mine.holder(), mine.ttl(), memory.identity(), store.mailbox(), mine.attributes()));
-            signed.queue(queue);
+            signed.queue(protocol.withLastWaiterSigned(next.queue()));
         }
         return signed.build();
     }
@@ -179,6 +172,11 @@ final class AcquireCall extends Call<AcquireResult> {
         }
         if (names(next) && !names(before)) {
             before.leaseId().ifPresent(protocol.sessions::unnamed);
+            if (!protocol.createsFirst
+                    && before.holder().isPresent()
+                    && !before.holder().equals(next.holder())) {
+                memory.followsOther(request.leaseId());
+            }
         }
     }
 

@@ -44,6 +44,9 @@ final class Memory {
     /** When own attempts joined a queue. All who stand behind them joined later. */
     private final Cache<LeaseId, Long> waiting;
 
+    /** The own leases whose key another holder had just before. */
+    private final Cache<LeaseId, Boolean> afterOthers;
+
     /** A record and its version. */
     record Known(LeaseRecord record, Version version) {}
 
@@ -57,6 +60,7 @@ final class Memory {
         this.ownRecords = cache(settings.rememberedLeases);
         this.heartbeats = cache(settings.rememberedLeases);
         this.waiting = cache(settings.rememberedLeases);
+        this.afterOthers = cache(settings.rememberedKeys);
     }
 
     /** A cache that needs no thread. */
@@ -122,11 +126,26 @@ final class Memory {
     void ended(LeaseId leaseId) {
         heartbeats.invalidate(leaseId);
         waiting.invalidate(leaseId);
+        afterOthers.invalidate(leaseId);
     }
 
     /** An attempt of this process is about to take a place in a queue. */
     void waits(LeaseId leaseId, long sentNanos) {
         waiting.put(leaseId, sentNanos);
+    }
+
+    /** As {@link #waits}, for an attempt that takes the first place. Those behind it may have joined at any time. */
+    void overtakes(LeaseId leaseId) {
+        waits(leaseId, clock.nanoTime() - LONG_AGO_NANOS);
+    }
+
+    void followsOther(LeaseId leaseId) {
+        afterOthers.put(leaseId, true);
+    }
+
+    /** Whether another holder had the key just before this lease. */
+    boolean followedOther(LeaseId leaseId) {
+        return afterOthers.asMap().containsKey(leaseId);
     }
 
     /** Whether all waiters of an own lease have surely joined within that time. */

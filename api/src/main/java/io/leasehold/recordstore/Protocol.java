@@ -5,9 +5,9 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.LeaseSpec;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.recordstore.Memory.Known;
 import io.leasehold.recordstore.OwnSessions.Slot;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Version;
@@ -21,11 +21,14 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult.StillHeld;
+import io.leasehold.spi.WriteLeaseProvider.Join;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseAndJoinResult;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,14 +40,13 @@ import java.util.function.BooleanSupplier;
  */
 final class Protocol {
 
-    /** A waiter that has joined within this part of its ttl has shown that it is alive, as a new holder does. */
-    private static final int RECENT_PART_OF_TTL = 100;
-
     final RecordStore store;
     final Memory memory;
     final OwnSessions sessions;
     final ShortLivedKeys shortLived;
-    private final boolean createsFirst;
+
+    /** Whether a refused write tells the record, so that trying a write costs no more than a read. */
+    final boolean createsFirst;
 
     /** Also if this client may not delete records: others may, or did. */
     final boolean mayHaveForgotten;
@@ -107,56 +109,34 @@ final class Protocol {
         }
     }
 
-    /** Frees the key. If the lease id does not hold it, a delayed acquire with that id is refused from now on (rules 7.1, 7.2, 10.6). */
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
+        return release(new ReleaseCall(this, request, Optional.empty(), timeout), timeout);
+    }
+
+    ReleaseAndJoinResult releaseAndJoin(ReleaseRequest request, Join next, Duration timeout)
+            throws InterruptedException {
+        Joiner joiner = new Joiner(this, next);
+        ReleaseCall call = new ReleaseCall(this, request, Optional.of(joiner), timeout);
+        ReleaseResult result = release(call, timeout);
+        return new ReleaseAndJoinResult(
+                result, joiner.answerFrom(call.last().orElseThrow().record()));
+    }
+
+    private ReleaseResult release(ReleaseCall call, Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(timeout, memory.clock);
-        Call<ReleaseResult> call = new Call<>(this, "release", request.key(), timeout) {
-            @Override
-            Optional<Known> remembered() {
-                return memory.recall(key);
-            }
-
-            @Override
-            Transition<ReleaseResult> decide(Found found) {
-                LeaseRecord record = found.record();
-                Life life = store.life(key);
-                Transition<ReleaseResult> transition =
-                        LeaseRules.release(grantable(record), request, moment(Duration.ZERO, record, life));
-                return new Transition<>(
-                        transition.next().map(next -> inThisLife(record, withWholeTurn(record, next), life)),
-                        transition.result());
-            }
-
-            @Override
-            boolean isOfHolder(LeaseRecord record) {
-                return memory.issued(request.leaseId()) || !record.leaseId().equals(Optional.of(request.leaseId()));
-            }
-
-            @Override
-            void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
-                memory.ended(request.leaseId());
-                sessions.unnamed(request.leaseId());
-            }
-        };
         ReleaseResult result = call.run();
         call.last().ifPresent(shortLived::freed);
         shortLived.helpIfBehind(deadline);
         return result;
     }
 
-    /**
-     * Lets a claim last for the whole ttl if its waiter has only just joined. Then the waiter need not confirm it, which saves a write for each turn of
-     * a busy key.
-     */
-    private LeaseRecord withWholeTurn(LeaseRecord released, LeaseRecord next) {
-        boolean isRecent = next.generation() > released.generation()
-                && memory.hasQueueFormedWithin(released, next.ttl().dividedBy(RECENT_PART_OF_TTL));
-        return isRecent
-                ? next.toBuilder()
-                        .claim(next.ttl())
-                        .expiresAt(next.acquiredAt().plus(next.ttl()))
-                        .build()
-                : next;
+    /** Adds to a waiter of this process what proves that the process is gone, and where it is notified of its turn. */
+    List<Waiter> withLastWaiterSigned(List<Waiter> queue) {
+        List<Waiter> signed = new ArrayList<>(queue);
+        Waiter own = signed.remove(signed.size() - 1);
+        signed.add(new Waiter(
+                own.leaseId(), own.holder(), own.ttl(), memory.identity(), store.mailbox(), own.attributes()));
+        return signed;
     }
 
     /** Reads the record and changes nothing (rule 1.4). The answer counts as an observation, so a later contender waits less. */
@@ -270,7 +250,7 @@ final class Protocol {
     }
 
     /** Without its queue if the record is of another life: the generation that a release would grant may have been given before. */
-    private LeaseRecord grantable(LeaseRecord record) {
+    LeaseRecord grantable(LeaseRecord record) {
         return isOfAnotherLife(record) && !record.queue().isEmpty()
                 ? record.toBuilder().queue(List.of()).build()
                 : record;

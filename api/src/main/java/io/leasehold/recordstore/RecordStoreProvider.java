@@ -112,6 +112,25 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     }
 
     @Override
+    public boolean canReleaseAndJoin() {
+        return keeps(Capability.FAIR_QUEUE);
+    }
+
+    @Override
+    public ReleaseAndJoinResult releaseAndJoin(ReleaseRequest release, Join next, Duration timeout)
+            throws InterruptedException {
+        requireOpen();
+        AcquireRequest request = next.request();
+        if (!request.key().equals(release.key())
+                || request.turn() != AcquireRequest.Turn.JOIN
+                || request.reclaim() != AcquireRequest.Reclaim.NEVER) {
+            throw new IllegalArgumentException("the next request is " + request
+                    + "; needed: one that joins the queue of '" + release.key() + "' and reclaims nothing");
+        }
+        return protocol.releaseAndJoin(release, new Join(wholeMillis(request), next.overtakes()), timeout);
+    }
+
+    @Override
     public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         requireOpen();
         return protocol.inspect(key, timeout);

@@ -78,6 +78,24 @@ public interface WriteLeaseProvider extends LeaseProvider {
      */
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException;
 
+    /** Tells whether {@link #releaseAndJoin} works. The default is false. Does not block. */
+    default boolean canReleaseAndJoin() {
+        return false;
+    }
+
+    /**
+     * Puts the client's next caller into the queue and releases a lease, in one atomic step. The record is what {@link #acquire} and then
+     * {@link #release} would have left. If the caller gets no place, the lease is released all the same.
+     *
+     * @throws InterruptedException if the thread is interrupted; the outcome is then unknown
+     * @throws LeaseUnavailableException if surely nothing changed
+     * @throws LeaseOutcomeUnknownException if both may have happened. The client then releases both lease ids, each by itself
+     */
+    default ReleaseAndJoinResult releaseAndJoin(ReleaseRequest release, Join next, Duration timeout)
+            throws InterruptedException {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot release and join in one step");
+    }
+
     /**
      * Reads the record and changes nothing. The answer shows everything that was answered to any client before the
      * call, so it may come neither from a cache nor from a replica that lags.
@@ -494,6 +512,22 @@ public interface WriteLeaseProvider extends LeaseProvider {
             this(key, leaseId, Optional.empty());
         }
     }
+
+    /**
+     * The first request of a caller that waits, as it travels with a release.
+     *
+     * @param request for the key that is released, with {@link AcquireRequest.Turn#JOIN}
+     * @param overtakes whether it takes the first place in the queue, and so gets the key, instead of the last
+     */
+    record Join(AcquireRequest request, boolean overtakes) {}
+
+    /**
+     * The back end's answer to {@link #releaseAndJoin}.
+     *
+     * @param next what {@link AcquireRequest.Turn#AWAIT} would be answered now; {@link AcquireResult.Spent} if the caller got no place. A grant that
+     *     must be confirmed before it is used lasts for less than its ttl
+     */
+    record ReleaseAndJoinResult(ReleaseResult release, AcquireResult next) {}
 
     /** The back end's answer to a release. Either way the lease id holds nothing any more. */
     sealed interface ReleaseResult {

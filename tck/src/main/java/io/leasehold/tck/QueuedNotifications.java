@@ -66,6 +66,17 @@ final class QueuedNotifications implements WriteLeaseProvider {
     }
 
     @Override
+    public boolean canReleaseAndJoin() {
+        return provider.canReleaseAndJoin();
+    }
+
+    @Override
+    public ReleaseAndJoinResult releaseAndJoin(ReleaseRequest release, Join next, Duration timeout)
+            throws InterruptedException {
+        return provider.releaseAndJoin(release, next, timeout);
+    }
+
+    @Override
     public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         return provider.inspect(key, timeout);
     }

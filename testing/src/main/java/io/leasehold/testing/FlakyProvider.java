@@ -216,6 +216,18 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
     }
 
     @Override
+    public boolean canReleaseAndJoin() {
+        return provider.canReleaseAndJoin();
+    }
+
+    /** Counts as a release. */
+    @Override
+    public ReleaseAndJoinResult releaseAndJoin(ReleaseRequest release, Join next, Duration timeout)
+            throws InterruptedException {
+        return through(Verb.RELEASE, release.key(), () -> provider.releaseAndJoin(release, next, timeout));
+    }
+
+    @Override
     public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
         return through(Verb.INSPECT, key, () -> provider.inspect(key, timeout));
     }

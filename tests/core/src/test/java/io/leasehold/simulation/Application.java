@@ -5,6 +5,8 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseSpec;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 final class Application {
 
     final double timeout;
-    final double roundTrip;
+    double roundTrip;
     final LeaseSpec spec;
     private final World world;
     private final Scenario scenario;
@@ -23,6 +25,12 @@ final class Application {
     private final double clockOffset;
     private final boolean isShortLived;
     private int starts;
+
+    /** The application that starts the process, and all that run in it. */
+    private Application owner = this;
+
+    private final List<Application> inProcess = new ArrayList<>(List.of(this));
+
     Node node;
     int grants;
 
@@ -82,14 +90,33 @@ final class Application {
     void start(double delay) {
         String name = "node-%03d-%04d-5e0c91aa".formatted(number, ++starts);
         Node started = new Node(world, new Machine(world.time, name, roundTrip, rate, clockOffset), builder -> builder);
+        inProcess.forEach(application -> application.runIn(started, delay));
+    }
+
+    private void runIn(Node started, double delay) {
         node = started;
         world.progress.restarted(this);
         started.machine.task(delay, () -> ask(started));
     }
 
+    boolean mayShareProcessOf(Application other) {
+        return other != this && !isShortLived && !other.isShortLived;
+    }
+
+    void shareProcessOf(Application other) {
+        owner = other;
+        roundTrip = other.roundTrip;
+        other.inProcess.add(this);
+        runIn(other.node, chance.between(0, 1));
+    }
+
+    boolean ownsProcess() {
+        return owner == this;
+    }
+
     void crash() {
         node.crash();
-        start(chance.about(1));
+        owner.start(chance.about(1));
     }
 
     /** Closes the client, whatever the application is doing, and starts again. */
@@ -99,10 +126,10 @@ final class Application {
             if (node == old && !old.isGone()) {
                 world.progress.disturb(0);
                 old.exit();
-                if (spec.reclaims()) { // never two processes of one holder id
-                    old.crash();
+                if (owner.inProcess.stream().anyMatch(any -> any.spec.reclaims())) {
+                    old.crash(); // never two processes of one holder id
                 }
-                start(chance.about(1));
+                owner.start(chance.about(1));
             }
         });
     }

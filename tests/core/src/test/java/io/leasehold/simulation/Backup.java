@@ -38,7 +38,9 @@ final class Backup {
         }
         operator.machine.task(0, operator::exit);
         world.progress.disturb(1);
-        world.applications.forEach(application -> application.start(world.chance.between(0, 1)));
+        world.applications.stream()
+                .filter(Application::ownsProcess)
+                .forEach(application -> application.start(world.chance.between(0, 1)));
     }
 
     private void raise(LeaseAdmin admin) throws InterruptedException {

@@ -30,6 +30,7 @@ final class Node {
                 .clock(machine)
                 .holder(HolderId.of(machine.name))
                 .shareHeartbeatsFrom(scenario.shareFrom)
+                .localTurns(scenario.localTurns)
                 .requestExecutor(task -> machine.task(0, task))
                 .callbackExecutor(Runnable::run)
                 .listener(event -> world.happened(this, event))

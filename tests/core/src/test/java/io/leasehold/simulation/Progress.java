@@ -329,6 +329,12 @@ final class Progress {
         }
     }
 
+    /** Each earlier caller of the same process may have to wait as long. */
+    private int mostOvertakes() {
+        int inARow = scenario.notifies == Scenario.Notifies.NOBODY && scenario.threads > 1 ? scenario.localTurns : 1;
+        return inARow * Math.min(scenario.threads, scenario.clients) * (4 * scenario.clients + 20);
+    }
+
     private void overtake(Application application, Wait wait) {
         double turn = Math.max(scenario.work * 0.5, scenario.minimumHold);
         // the record changes within each of its round trips
@@ -340,7 +346,7 @@ final class Progress {
                 || application.node.isGone()) {
             wait.overtaken = 0;
         } else if (++wait.overtaken
-                > (scenario.variesSpecs && queueWasFullAt >= wait.since ? 2 : 1) * (4 * scenario.clients + 20)) {
+                > (scenario.variesSpecs && queueWasFullAt >= wait.since ? 2 : 1) * mostOvertakes()) {
             world.fail(Check.OVERTAKEN, "%s, %d times since %.3f", application.holder(), wait.overtaken, wait.since);
         }
     }

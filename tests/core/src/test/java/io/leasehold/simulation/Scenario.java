@@ -49,6 +49,12 @@ final class Scenario {
     double longestCall = 10;
 
     int clients = 2;
+
+    /** So many of these applications share one process, unless the first of them is short-lived. */
+    int threads = 1;
+
+    int localTurns = 1;
+
     double roundTrip = 0.002;
     double slowestRoundTrip = 0.002;
     List<Double> timeouts = List.of(FOREVER);
@@ -159,6 +165,12 @@ final class Scenario {
         canCreate = seed % 3 != 0;
         numbersWrites = forgetsKeys && !canCreate && !hasEpochs;
         plainOneIn = seed % 7 < 2 ? Integer.MAX_VALUE : seed % 7 == 2 ? 2 : 1;
+    }
+
+    /** As {@link #addNewKeys}, for processes with several callers. */
+    void addThreads(long seed) {
+        threads = seed % 11 == 1 ? 2 : seed % 11 == 7 ? 3 : seed % 11 == 10 ? 4 : seed % 11 == 4 ? 16 : 1;
+        localTurns = seed % 13 < 6 ? 8 : 1;
     }
 
     /** Refuses the contended key, and half of the others. */

@@ -86,6 +86,7 @@ class SimulationTest {
                         "specs that follow the lowest term",
                         "writes of sessions",
                         "crashes that keep the epoch",
+                        "releases that took a caller along",
                         "joins beside the record");
         assertThat(counts.keySet())
                 .filteredOn(what -> what.startsWith("faults"))

@@ -61,6 +61,7 @@ final class World {
         Chance chance = new Chance(seed);
         Scenario scenario = Scenario.of(chance);
         scenario.addNewKeys(seed);
+        scenario.addThreads(seed);
         scenario.longestCall = seed % 4 == 1 ? scenario.longestCall : Scenario.FOREVER;
         if (seed % 5 == 0) {
             scenario.addRestore(chance);
@@ -121,8 +122,14 @@ final class World {
     void startApplications() {
         operator = new Operator(this);
         for (int i = 0; i < scenario.clients; i++) {
-            applications.add(new Application(this, i));
-            applications.get(i).start(chance.between(0, 1));
+            Application application = new Application(this, i);
+            applications.add(application);
+            Application first = applications.get(i - i % scenario.threads);
+            if (application.mayShareProcessOf(first)) {
+                application.shareProcessOf(first);
+            } else {
+                application.start(chance.between(0, 1));
+            }
         }
         if (scenario.hasOperator) {
             operator.keepBusy();
@@ -144,6 +151,9 @@ final class World {
 
     private void end(ManyLeases manyLeases) {
         for (Application application : applications) {
+            if (!application.ownsProcess()) {
+                continue;
+            }
             if (chance.of(0.1) || !application.node.machine.isAwake()) {
                 application.node.crash();
             } else {
@@ -272,6 +282,9 @@ final class World {
     void written(LeaseRecord before, Optional<LeaseRecord> after) {
         if (before.key().equals(KEY)) {
             progress.look(before);
+            if (after.filter(record -> isReleaseAndJoin(before, record)).isPresent()) {
+                count("releases that took a caller along");
+            }
             trace(() -> after.map(World::text).orElse("deleted"));
         } else if (before.key().startsWith(LeaseAdmin.SESSIONS)) {
             count("writes of sessions");
@@ -284,6 +297,13 @@ final class World {
                 .ifPresent(
                         record -> fail(Check.RECORD, "%s names a session, which the store has refused", record.key()));
         safety.written(before, after);
+    }
+
+    private static boolean isReleaseAndJoin(LeaseRecord before, LeaseRecord after) {
+        return before.namesLease()
+                && after.lastReleased().equals(before.leaseId())
+                && after.namesLease()
+                && after.queue().size() == before.queue().size();
     }
 
     private static String text(LeaseRecord record) {

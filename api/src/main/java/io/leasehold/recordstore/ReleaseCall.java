@@ -1,0 +1,85 @@
+package io.leasehold.recordstore;
+
+import io.leasehold.LeaseRecord;
+import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.spi.LeaseRules;
+import io.leasehold.spi.LeaseRules.Transition;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Frees the key, or grants it to the first waiter. If the lease id does not hold it, a delayed acquire with that id is refused from now on (rules 7.1, 7.2, 10.6). */
+final class ReleaseCall extends Call<ReleaseResult> {
+
+    /** A waiter that has joined within this part of its ttl has shown that it is alive, as a new holder does. */
+    private static final int RECENT_PART_OF_TTL = 100;
+
+    private final Protocol protocol;
+    private final ReleaseRequest request;
+    private final Optional<Joiner> joiner;
+
+    ReleaseCall(Protocol protocol, ReleaseRequest request, Optional<Joiner> joiner, Duration timeout) {
+        super(protocol, "release", request.key(), timeout);
+        this.protocol = protocol;
+        this.request = request;
+        this.joiner = joiner;
+    }
+
+    @Override
+    Optional<Known> remembered() {
+        return memory.recall(key);
+    }
+
+    @Override
+    Transition<ReleaseResult> decide(Found found) {
+        LeaseRecord record = found.record();
+        Life life = store.life(key);
+        LeaseRecord joined = joiner.filter(any -> names(record))
+                .map(next -> next.addTo(record))
+                .orElse(record);
+        Transition<ReleaseResult> transition =
+                LeaseRules.release(protocol.grantable(joined), request, moment(Duration.ZERO, record, life));
+        return new Transition<>(
+                transition.next().map(next -> protocol.inThisLife(record, withWholeTurn(record, next), life)),
+                transition.result());
+    }
+
+    /**
+     * Lets a claim last for the whole ttl if its waiter has only just joined. Then the waiter need not confirm it, which saves a write for each turn of
+     * a busy key.
+     */
+    private LeaseRecord withWholeTurn(LeaseRecord released, LeaseRecord next) {
+        if (next.generation() <= released.generation()) {
+            return next;
+        }
+        boolean isOfJoiner = joiner.filter(own -> own.hasTurn(next)).isPresent();
+        if (!isOfJoiner && !memory.hasQueueFormedWithin(released, next.ttl().dividedBy(RECENT_PART_OF_TTL))) {
+            return next;
+        }
+        return next.toBuilder()
+                .claim(next.ttl())
+                .expiresAt(next.acquiredAt().plus(next.ttl()))
+                .mailbox(isOfJoiner ? "" : next.mailbox()) // the answer tells the joiner
+                .build();
+    }
+
+    @Override
+    boolean isOfHolder(LeaseRecord record) {
+        return memory.issued(request.leaseId()) || !names(record);
+    }
+
+    @Override
+    void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
+        if (memory.followedOther(request.leaseId()) && !next.namesLease()) {
+            memory.forget(key); // probably another will have it again, and a read costs less than a refused write
+        }
+        memory.ended(request.leaseId());
+        protocol.sessions.unnamed(request.leaseId());
+    }
+
+    private boolean names(LeaseRecord record) {
+        return record.leaseId().equals(Optional.of(request.leaseId()));
+    }
+}
