@@ -13,7 +13,6 @@ import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.KeyNames;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ServerLife;
-import io.leasehold.spi.Deadline;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -68,14 +67,22 @@ final class JdbcRecordStore implements RecordStore {
 
     private static final long LONGEST_LEAD_MICROS = 1_100_000;
 
-    /** After a write that took longer, its caller does not wait for the notification. */
-    private static final Duration FAST = Duration.ofMillis(200);
+    /**
+     * Follows an update that waiters need to know of, in the same request. The notification has a transaction of its own, see {@link Notifier}. The
+     * read shows the record only if the update was refused.
+     */
+    private static final String NOTIFY_OR_READ =
+            "; commit; select pg_notify(?, ?) from leasehold where name = ? and version = ?; " + READ
+                    + " and version <> ?";
+
+    /** PostgreSQL's state for each statement after an error within a transaction. */
+    private static final String IN_FAILED_TRANSACTION = "25P02";
 
     private static final String DELETE = "delete from leasehold where name = ? and version = ?";
     private static final String NAMES = "select name from leasehold where name > ? order by name limit 1000";
 
     private final Connections connections;
-    private final LeaseClock clock;
+
     private final Table table;
     private final Options options;
     private final ServerLife server;
@@ -97,6 +104,10 @@ final class JdbcRecordStore implements RecordStore {
     /** What a write stores. */
     private record Row(String key, String name, String version, LeaseRecord record, String json) {
 
+        String message() {
+            return Notifications.message(name, version, json);
+        }
+
         /** The values with which each statement that writes begins. */
         List<Object> values(Database database) {
             return new ArrayList<>(List.of(version, database.hasBytes() ? json.getBytes(UTF_8) : json, name));
@@ -116,7 +127,7 @@ final class JdbcRecordStore implements RecordStore {
     /** Uses a table that exists. */
     JdbcRecordStore(Connections connections, Table table, Options options, ProviderContext context) {
         this.connections = connections;
-        this.clock = context.clock();
+        LeaseClock clock = context.clock();
         this.table = table;
         this.options = options;
         this.server = new ServerLife(clock);
@@ -153,24 +164,27 @@ final class JdbcRecordStore implements RecordStore {
     private Optional<Stored> read(Connection connection, String key) throws SQLException {
         try (PreparedStatement read = statements.prepare(connection, READ, KeyNames.of(key));
                 ResultSet row = read.executeQuery()) {
-            row.next();
-            server.tells(row.getString(2), row.getLong(1), row.getLong(7));
-            if (hasLostContact()) {
-                contact = new Contact(connections.supply().breaks(), row.getLong(1));
-            }
-            onLoss.accept(row.getString(8));
-            isReadOnly.set(row.getBoolean(9));
-            String version = row.getString(5);
-            if (version == null) {
-                return Optional.empty();
-            }
-            Duration age = options.believesClock() ? server.age(row.getString(4), row.getLong(3)) : Duration.ZERO;
-            byte[] json = table.database().hasBytes()
-                    ? row.getBytes(6)
-                    : row.getString(6).getBytes(UTF_8);
-            LeaseRecord record = RecordCodec.decode(key, json);
-            return Optional.of(new Stored(record, new Version(version).noting(record), age));
+            return stored(key, row);
         }
+    }
+
+    private Optional<Stored> stored(String key, ResultSet row) throws SQLException {
+        row.next();
+        server.tells(row.getString(2), row.getLong(1), row.getLong(7));
+        if (hasLostContact()) {
+            contact = new Contact(connections.supply().breaks(), row.getLong(1));
+        }
+        onLoss.accept(row.getString(8));
+        isReadOnly.set(row.getBoolean(9));
+        String version = row.getString(5);
+        if (version == null) {
+            return Optional.empty();
+        }
+        Duration age = options.believesClock() ? server.age(row.getString(4), row.getLong(3)) : Duration.ZERO;
+        byte[] json =
+                table.database().hasBytes() ? row.getBytes(6) : row.getString(6).getBytes(UTF_8);
+        LeaseRecord record = RecordCodec.decode(key, json);
+        return Optional.of(new Stored(record, new Version(version).noting(record), age));
     }
 
     @Override
@@ -199,8 +213,54 @@ final class JdbcRecordStore implements RecordStore {
                 values.add(epoch.get());
             }
         }
-        Deadline fast = new Deadline(FAST, clock);
-        return isApplied(connection, sql, values) ? applied(connection, row, fast) : Written.REFUSED;
+        boolean hasWaiters = !record.queue().isEmpty() || !record.claim().isZero();
+        if (hasWaiters
+                && isNotified(record)
+                && options.canCreate()
+                && !write.expected().equals(Version.ABSENT)) {
+            return updateAndNotify(connection, sql, values, row, write.expected());
+        }
+        return isApplied(connection, sql, values) ? appliedWithoutHurry(row) : Written.REFUSED;
+    }
+
+    private Written updateAndNotify(
+            Connection connection, String update, List<Object> values, Row row, Version expected) throws SQLException {
+        values.addAll(List.of(table.name(), row.message(), row.name(), row.version(), row.name(), row.version()));
+        String all = "begin isolation level read committed; " + update + NOTIFY_OR_READ;
+        try (PreparedStatement request = statements.prepare(connection, all, values.toArray())) {
+            request.execute();
+            request.getMoreResults();
+            if (request.getUpdateCount() > 0) {
+                notifier.drop(row.key());
+                return applied(row);
+            }
+            request.getMoreResults(); // of the commit
+            request.getMoreResults(); // of the notification
+            request.getMoreResults();
+            return new Written(Optional.empty(), stored(row.key(), request.getResultSet()));
+        } catch (SQLException e) {
+            return outcomeAfter(e, connection, row, expected);
+        }
+    }
+
+    /** The error may be that of the notification, and the update committed. So it is thrown as it is only if surely nothing changed. */
+    private Written outcomeAfter(SQLException error, Connection connection, Row row, Version expected)
+            throws SQLException {
+        Optional<Stored> now;
+        try {
+            now = read(connection, row.key());
+        } catch (SQLException second) {
+            rollBackAfter(error, connection);
+            throw SqlErrors.hasState(second, IN_FAILED_TRANSACTION) || !SqlErrors.isRefusal(error)
+                    ? error
+                    : new SQLException(
+                            "a write may have been committed before this error: " + error.getMessage(), "08007", error);
+        }
+        Version version = now.map(Stored::version).orElse(Version.ABSENT);
+        if (version.equals(expected)) {
+            throw error;
+        }
+        return version.text().equals(row.version()) ? applied(row) : new Written(Optional.empty(), now);
     }
 
     @Override
@@ -227,7 +287,7 @@ final class JdbcRecordStore implements RecordStore {
             sql += ON_SERVER;
             values.add(epoch.get());
         }
-        Deadline fast = new Deadline(FAST, clock);
+
         boolean isCreated = switch (table.database()) {
             case POSTGRESQL -> {
                 values.addAll(List.of(row.name(), row.version()));
@@ -239,7 +299,7 @@ final class JdbcRecordStore implements RecordStore {
             case MYSQL -> isApplied(connection, "insert ignore" + sql + " lock in share mode", values);
             case H2 -> isApplied(connection, "insert" + sql + " for update", values);
         };
-        return isCreated ? applied(connection, row, fast) : Written.REFUSED;
+        return isCreated ? appliedWithoutHurry(row) : Written.REFUSED;
     }
 
     /** Sends all statements of a transaction in one request. */
@@ -251,12 +311,16 @@ final class JdbcRecordStore implements RecordStore {
             }
             return rows;
         } catch (SQLException e) {
-            try (Statement statement = connection.createStatement()) {
-                statement.execute("rollback"); // or the connection would refuse its next user
-            } catch (SQLException broken) {
-                e.addSuppressed(broken);
-            }
+            rollBackAfter(e, connection);
             throw e;
+        }
+    }
+
+    private static void rollBackAfter(SQLException error, Connection connection) {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("rollback"); // or the connection would refuse its next user
+        } catch (SQLException broken) {
+            error.addSuppressed(broken);
         }
     }
 
@@ -282,20 +346,21 @@ final class JdbcRecordStore implements RecordStore {
         return Optional.of(grant.incarnation() + " " + start);
     }
 
-    private Written applied(Connection connection, Row row, Deadline fast) {
-        LeaseRecord record = row.record();
-        connections.supply().keepFor(row.key(), timeOfHeartbeats(record));
-        boolean isHeartbeat = record.namesLease() && record.beat() > 0; // nobody waits for it
-        if (!options.scope().isEmpty() && !isHeartbeat) {
-            String message = Notifications.message(row.name(), row.version(), row.json());
-            boolean hasWaiters = !record.queue().isEmpty() || !record.claim().isZero();
-            if (hasWaiters && !fast.isOver()) {
-                notifier.sendNow(connection, row.key(), message);
-            } else {
-                notifier.sendSoon(row.key(), message);
-            }
+    private Written appliedWithoutHurry(Row row) {
+        if (isNotified(row.record())) {
+            notifier.sendSoon(row.key(), row.message());
         }
-        return Written.as(new Version(row.version()).noting(record));
+        return applied(row);
+    }
+
+    private Written applied(Row row) {
+        connections.supply().keepFor(row.key(), timeOfHeartbeats(row.record()));
+        return Written.as(new Version(row.version()).noting(row.record()));
+    }
+
+    /** Nobody waits for a heartbeat. */
+    private boolean isNotified(LeaseRecord record) {
+        return !options.scope().isEmpty() && !(record.namesLease() && record.beat() > 0);
     }
 
     /**

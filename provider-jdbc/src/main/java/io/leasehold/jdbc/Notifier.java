@@ -48,12 +48,9 @@ final class Notifier {
         this.scheduler = scheduler;
     }
 
-    /** Waits until the message is sent. A failure is only logged, because the write counts all the same. */
-    void sendNow(Connection connection, String key, String message) {
-        synchronized (this) {
-            collected.remove(key); // it would come after the newer one
-        }
-        send(connection, List.of(message));
+    /** A newer message for the key was sent together with its write. */
+    synchronized void drop(String key) {
+        collected.remove(key);
     }
 
     /** Does not block. A later message for the key replaces this one. */

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
@@ -16,6 +19,7 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.testing.ManualClock;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -24,7 +28,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -153,7 +160,12 @@ class PostgresTest {
         SqlFixture.run(server.url(), "revoke execute on function pg_notify from public");
         try (LeaseClient leases = LeaseClient.open(uri + "&table=quiet")) {
             leases.tryAcquire("orders").orElseThrow().close();
-            assertThat(leases.tryAcquire("orders")).as("after the release").isPresent();
+            Lease held = leases.tryAcquire("orders").orElseThrow();
+            CompletableFuture<Lease> next = leases.acquireAsync("orders", LONG);
+            held.release();
+            assertThat(next.get().token().generation())
+                    .as("the turn of a waiter")
+                    .isEqualTo(held.token().generation() + 1);
         } finally {
             SqlFixture.run(server.url(), "grant execute on function pg_notify to public");
         }
@@ -192,6 +204,51 @@ class PostgresTest {
                 NewKeysTest.insert(store, "c");
             }
             assertThat(hear(listener, 1)).singleElement().asString().startsWith("c ");
+        }
+    }
+
+    private static LeaseRecord withWaiter(String key) {
+        Waiter waiter = new Waiter(LeaseId.random(), HolderId.of("waiter"), LONG, Optional.empty(), "", Map.of());
+        return LeaseRecord.neverUsed(key).toBuilder()
+                .reservedFor(HolderId.of("next"))
+                .queue(List.of(waiter))
+                .build();
+    }
+
+    @Test
+    void aWriteForWaitersIsNotifiedAtOnceAndItsRefusalTellsTheRecord() throws Exception {
+        LeaseScheduler never = new ManualClock().newScheduler("never");
+        try (Connection listener = DriverManager.getConnection(server.url());
+                Statement statement = listener.createStatement();
+                JdbcRecordStore store = JdbcLeases.using(new Pool())
+                        .table("at-once")
+                        .connect(ProviderContext.of(LeaseClock.system(), never))) {
+            statement.execute("listen \"at-once\"");
+            Version first = NewKeysTest.insert(store, "a");
+            LeaseRecord record = withWaiter("a");
+            Version second =
+                    store.compareAndSet("a", first, record, LONG).version().orElseThrow();
+            assertThat(hear(listener, 1)).singleElement().asString().startsWith("a " + second.text());
+            Written refused = store.compareAndSet("a", first, withWaiter("a"), LONG);
+            assertThat(refused.version()).isEmpty();
+            assertThat(refused.current().orElseThrow().record()).isEqualTo(record);
+        }
+    }
+
+    @Test
+    void r1_2_aWriteForWaitersThatFailsBeforeItsCommitHasSurelyChangedNothing() throws Exception {
+        String uri = server.url().replace("user=leases", "user=reader") + "&table=rights";
+        SqlFixture.run(server.url(), "create role reader login");
+        SqlFixture.run(server.url(), new Table(Database.POSTGRESQL, "rights", "rights", true).script());
+        SqlFixture.run(server.url(), "grant select, insert, update, delete on rights to reader");
+        try (JdbcRecordStore store =
+                new JdbcProviderFactory().leases(ProviderSettings.parse(uri)).connect(ProviderContext.system())) {
+            Version first = NewKeysTest.insert(store, "a");
+            SqlFixture.run(server.url(), "revoke update on rights from reader");
+            assertThatThrownBy(() -> store.compareAndSet("a", first, withWaiter("a"), LONG))
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("permission denied");
+            assertThat(store.read("a", LONG).orElseThrow().version()).isEqualTo(first);
         }
     }
 
