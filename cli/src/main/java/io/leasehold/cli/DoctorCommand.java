@@ -293,8 +293,8 @@ final class DoctorCommand extends ProviderCommand {
      */
     record Diagnosis(Measurement measured, Collection<Capability> required, Duration ttl) {
 
-        /** The first try of a heartbeat waits an eighth of the ttl for its answer. */
-        private static final int FIRST_TRY = 8;
+        /** A lease outlasts answers that take a third of its ttl (rule 6.2). */
+        private static final int ANSWERS_PER_TTL = 3;
 
         /** An answer may take four times as long as it usually does. */
         private static final int RESERVE = 4;
@@ -306,7 +306,7 @@ final class DoctorCommand extends ProviderCommand {
 
         /** The shortest ttl with which slow answers do not cost the lease, in steps of 100 ms. */
         Duration proposedTtl() {
-            Duration usual = measured.heartbeats().quantile(0.99).multipliedBy((long) FIRST_TRY * RESERVE);
+            Duration usual = measured.heartbeats().quantile(0.99).multipliedBy((long) ANSWERS_PER_TTL * RESERVE);
             Duration slowest = measured.heartbeats().quantile(1).multipliedBy(RESERVE);
             Duration shortest = Collections.max(List.of(measured.traits().smallestTtl(), usual, slowest));
             return TTL_STEP.multipliedBy(shortest.plus(TTL_STEP).minusNanos(1).dividedBy(TTL_STEP));
@@ -354,11 +354,11 @@ final class DoctorCommand extends ProviderCommand {
             lines.put("reads", measured.reads().text());
             lines.put("clock", measured.clock().text());
             String period = Durations.text(planned.dividedBy(5).truncatedTo(ChronoUnit.MILLIS));
-            String firstTry = Durations.text(planned.dividedBy(FIRST_TRY).truncatedTo(ChronoUnit.MILLIS));
+            String slowest = Durations.text(planned.dividedBy(ANSWERS_PER_TTL).truncatedTo(ChronoUnit.MILLIS));
             lines.put(
                     "proposal",
-                    "ttl from %s; at %s a heartbeat every %s, first try given up after %s"
-                            .formatted(Durations.text(proposedTtl()), Durations.text(planned), period, firstTry));
+                    "ttl from %s; at %s a heartbeat every %s, whose answer may take %s"
+                            .formatted(Durations.text(proposedTtl()), Durations.text(planned), period, slowest));
             lines.put("keeps", String.join(", ", kept()));
             withdrawn().forEach((capability, reason) -> lines.put("not " + capability, reason));
             return lines;
