@@ -76,6 +76,8 @@ final class HeldLease {
 
     final HeartbeatTries tries;
 
+    volatile LocalTurns localTurns;
+
     /** The leases with which it shares its heartbeats; null if it has heartbeats of its own. */
     volatile KeepAlive.@Nullable Group group;
 
@@ -116,6 +118,7 @@ final class HeldLease {
         this.phase = new AtomicReference<>(window);
         this.validFrom = window.start().nano();
         this.grantedAt = clock.nanoTime();
+        this.localTurns = new LocalTurns(1, grantedAt);
         this.minimumHold = new Span(grantedAt, timing.minimumHold());
         spec.atMostFor().ifPresent(this::limitTo);
     }

@@ -12,6 +12,7 @@ import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -49,6 +50,7 @@ final class HeldLeases {
     HeldLease granted(PendingAcquire caller, LeaseGuard guard, ValidityWindow window) {
         HeldLease lease =
                 new HeldLease(caller.spec, caller.timing, guard, window, clock, keepAlive.newTries(), this::ended);
+        lease.localTurns = Objects.requireNonNullElse(caller.localTurns, lease.localTurns);
         KeyCache.granted(guard.leaseId());
         leases.put(guard.leaseId(), lease);
         releaser.shortHolds.began(lease);

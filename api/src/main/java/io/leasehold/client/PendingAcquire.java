@@ -61,6 +61,9 @@ final class PendingAcquire {
      */
     final AtomicReference<@Nullable Attempt> place = new AtomicReference<>();
 
+    /** Including its own, if a release of this client has granted it the key; else null. */
+    volatile @Nullable LocalTurns localTurns;
+
     /** What the thread of a caller that blocks is to do; null if the caller does not block. */
     private @Nullable BlockingQueue<Runnable> tries;
 

@@ -61,6 +61,7 @@ final class WaitQueue {
     private final Acquirer acquirer;
     private final Releaser releaser;
     private final String key;
+    private final int mostLocalTurns;
     private final Consumer<WaitQueue> onEnd;
 
     // guarded by this
@@ -68,7 +69,6 @@ final class WaitQueue {
     private final Deque<PendingAcquire> callers = new ArrayDeque<>();
     private Watch watch = Watch.NONE;
     private long tryBegan;
-    private final LocalTurns localTurns;
 
     /** Whether the try that is under way is a release of this client. */
     private boolean isTakenAlong;
@@ -97,9 +97,9 @@ final class WaitQueue {
             Acquirer acquirer,
             Releaser releaser,
             String key,
-            LocalTurns localTurns,
+            int mostLocalTurns,
             Consumer<WaitQueue> onEnd) {
-        this.localTurns = localTurns;
+
         this.provider = provider;
         this.threads = threads;
         this.clock = clock;
@@ -108,6 +108,7 @@ final class WaitQueue {
         this.acquirer = acquirer;
         this.releaser = releaser;
         this.key = key;
+        this.mostLocalTurns = mostLocalTurns;
         this.onEnd = onEnd;
     }
 
@@ -170,9 +171,7 @@ final class WaitQueue {
     /** This client is about to release the key. If the first caller rests without a place, that write is its try. */
     Optional<Releaser.NextCaller> takeAlong(HeldLease released) {
         PendingAcquire first;
-        boolean overtakes;
         synchronized (this) {
-            localTurns.count(released);
             if (state != State.RESTING || !releaser.shortHolds.mayTakeAlong(callers.getFirst())) {
                 return Optional.empty();
             }
@@ -181,10 +180,9 @@ final class WaitQueue {
             tryBegan = clock.nanoTime();
             timer.cancel();
             first = callers.getFirst();
-            overtakes = localTurns.allowsAnother(provider.traits(), tryBegan);
         }
         try {
-            return Optional.of(new TakenAlong(acquirer.joining(first), overtakes));
+            return Optional.of(new TakenAlong(acquirer.joining(first), released.localTurns));
         } catch (RuntimeException | Error e) { // of the application's term supplier
             first.result.completeExceptionally(e);
             tried(first, Rest.NONE);
@@ -194,20 +192,23 @@ final class WaitQueue {
 
     private final class TakenAlong implements Releaser.NextCaller {
         private final Attempt attempt;
-        private final boolean overtakes;
+        private final LocalTurns before;
 
-        TakenAlong(Attempt attempt, boolean overtakes) {
+        TakenAlong(Attempt attempt, LocalTurns before) {
             this.attempt = attempt;
-            this.overtakes = overtakes;
+            this.before = before;
         }
 
         @Override
         public Join join() {
-            return new Join(attempt.request, overtakes);
+            return new Join(attempt.request, before.allowAnother(mostLocalTurns, provider.traits(), clock.nanoTime()));
         }
 
         @Override
         public void answered(AcquireResult result) {
+            if (result instanceof AcquireResult.Granted) {
+                attempt.caller.localTurns = before.next();
+            }
             acquirer.joined(attempt, result);
             attempt.caller.run(() -> tryFor(attempt.caller), threads);
         }

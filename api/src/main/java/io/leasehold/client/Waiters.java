@@ -182,7 +182,7 @@ final class Waiters {
                             acquirer,
                             releaser,
                             line.key(),
-                            new LocalTurns(localTurns),
+                            localTurns,
                             ended -> queues.remove(line, ended)));
         } while (!queue.join(caller));
         WaitQueue joined = queue;

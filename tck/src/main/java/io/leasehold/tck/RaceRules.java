@@ -474,6 +474,29 @@ interface RaceRules {
         }
     }
 
+    /** Callers that wait for a lease of their own client get the key one at a time, also if the answer to a release is lost. */
+    @LeaseRule(id = "9.5", side = ENGINE)
+    @ShortRun
+    default void r9_5_theCallersOfOneClientTakeTurns(Kit kit, String key, KitClient client) {
+        Lease lease = client.lease(key);
+        List<CompletableFuture<Lease>> waits = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            waits.add(client.waitFor(key));
+        }
+        for (int i = 0; i < waits.size(); i++) {
+            int expected = i + 1;
+            if (i == 2) {
+                client.provider().next(Verb.RELEASE, Fault.DROP_ANSWER);
+            }
+            lease.close();
+            kit.awaitWakeUp("the next grant", kit.ttl(0.3).plus(kit.wakeUpBound()), () -> granted(waits) >= expected);
+            assertEquals(expected, granted(waits), "callers that were granted after so many releases");
+            Lease next = waits.get(i).join();
+            assertThat(next.token()).as("the token of the next caller").isGreaterThan(lease.token());
+            lease = next;
+        }
+    }
+
     /** Of four processes that wait again as soon as they have had the lease, none starves. */
     @LeaseRule(id = "9.5", side = ENGINE)
     @Lane.Busy

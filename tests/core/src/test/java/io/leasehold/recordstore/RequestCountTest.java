@@ -89,6 +89,21 @@ class RequestCountTest {
     }
 
     @Test
+    void aKeyThatCameFromAnotherHolderIsReadBeforeItIsWrittenAgain() throws Exception {
+        useKeyElsewhere();
+        bench.release(bench.a, bench.grant(bench.a, "a").leaseId());
+        bench.store.callsSinceLast();
+        LeaseGuard second = granted(bench.acquire(bench.a, request("a", 2)));
+        assertThat(bench.store.callsSinceLast()).isEqualTo("1 reads, 1 writes");
+        bench.release(bench.a, second.leaseId());
+        bench.store.callsSinceLast();
+        granted(bench.acquire(bench.a, request("a", 3)));
+        assertThat(bench.store.callsSinceLast())
+                .as("when the key has stayed here")
+                .isEqualTo("0 reads, 1 writes");
+    }
+
+    @Test
     void aHeartbeatIsOneWrite() throws Exception {
         LeaseGuard guard = bench.grant(bench.a, "a");
         bench.store.callsSinceLast();

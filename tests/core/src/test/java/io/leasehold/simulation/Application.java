@@ -186,7 +186,7 @@ final class Application {
             Optional<HolderId> successor =
                     world.progress.hasReachedLimit(lease) ? Optional.empty() : world.takeSuccessor();
             if (successor.isPresent()) {
-                handOver(lease, successor.get());
+                handOver(holder, lease, successor.get());
             } else {
                 lease.release();
             }
@@ -197,12 +197,12 @@ final class Application {
         again(holder);
     }
 
-    private void handOver(Lease lease, HolderId successor) throws InterruptedException {
+    private void handOver(Node holder, Lease lease, HolderId successor) throws InterruptedException {
         try {
             lease.handOver(successor);
             world.progress.handedOver(lease);
         } catch (LeaseLostException e) {
-            world.progress.handOverRefused(lease, e);
+            world.progress.handOverRefused(holder, lease, e);
             lease.close();
         }
     }

@@ -66,6 +66,11 @@ final class Node {
         }
     }
 
+    /** In d1fec402, a caller that times out behind another one does not wait for the answer to that one. */
+    boolean sharesAnswers() {
+        return !Builds.isReleased(code);
+    }
+
     boolean isOfRelease() {
         return Builds.isFirstRelease(code);
     }

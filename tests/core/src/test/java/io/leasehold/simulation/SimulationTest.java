@@ -113,10 +113,13 @@ class SimulationTest {
                 .contains(mutant.wrong);
     }
 
-    /** The others meet their schedules in {@link CrowdTest} and {@link RareSchedulesTest}. */
+    /** The others meet their schedules in {@link CrowdTest}, {@link BusyKeyTest} and {@link RareSchedulesTest}. */
     static Set<Mutant> caughtBySeeds() {
         Set<Mutant> mutants = EnumSet.complementOf(EnumSet.of(
-                Mutant.RELEASER_RETAKES_ITS_PLACE, Mutant.EVERY_CALLER_GETS_A_PLACE, Mutant.NO_POLL_AT_THE_TIMEOUT));
+                Mutant.RELEASER_RETAKES_ITS_PLACE,
+                Mutant.EVERY_CALLER_GETS_A_PLACE,
+                Mutant.NO_POLL_AT_THE_TIMEOUT,
+                Mutant.OVERTAKEN_WAITER_COUNTS_AS_NEW));
         mutants.removeAll(RareSchedulesTest.mutants());
         return mutants;
     }
