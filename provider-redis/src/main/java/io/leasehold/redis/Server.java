@@ -353,18 +353,20 @@ final class Server {
             }
             if (made == null) {
                 CompletableFuture<RedisURI> at = address.get();
-                return use(at, servers.connect(Server.this, at));
+                CompletableFuture<StatefulRedisConnection<String, byte[]>> connection =
+                        servers.connect(Server.this, at);
+                use(at, connection);
+                return connection;
             }
             return made;
         }
 
-        private CompletableFuture<StatefulRedisConnection<String, byte[]>> use(
+        private void use(
                 CompletableFuture<RedisURI> at, CompletableFuture<StatefulRedisConnection<String, byte[]>> connection) {
             servers.subscriptions().renew(Server.this); // if the former connection led nowhere, so does theirs
             to = at;
             made = connection;
             heard();
-            return connection;
         }
 
         synchronized void renewUnlessTo(RedisURI now) {
