@@ -33,15 +33,19 @@ import picocli.CommandLine.Spec;
         description = {
             "Compares what locks cost: Leasehold's and those of other libraries, on the same servers.",
             "Without a subcommand: starts the servers, measures, and writes docs/PERFORMANCE.md, unless quick.",
-            "The subcommands measure Leasehold on a server that runs already."
+            "The subcommands measure one thing, most of them on a server that runs already."
         },
         mixinStandardHelpOptions = true)
 final class Benchmarks implements Callable<Integer> {
 
     private static final Path DOCS = Path.of("docs");
+    private static final Path README = Path.of("README.md");
 
-    /** With the build before it, the plain run ends within 20 minutes. */
-    private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_110);
+    /** With the build before it, the plain run ends within half an hour. */
+    private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_600);
+
+    private static final List<String> BEHIND_PROXY =
+            List.of("redis", "redis-fsync", "postgresql", "mariadb", "etcd", "zookeeper");
 
     private static final Logger GRPC = Logger.getLogger("io.grpc"); // a logger that nobody refers to forgets its level
 
@@ -88,6 +92,9 @@ final class Benchmarks implements Callable<Integer> {
         List<String> failed = reportOnly ? List.of() : runAll(chosenSuites(), written, results);
         Report report = Report.of(written, results);
         report.write();
+        if (results.equals(resultsOf(DOCS))) {
+            Files.writeString(README, Headline.in(README, Report.runs(results)));
+        }
         System.out.println(Report.comparison(Report.runs(results)));
         System.out.println("written: " + report.page());
         failed.forEach(suite -> System.out.println("failed, wholly or in part: " + suite));
@@ -302,6 +309,42 @@ final class Benchmarks implements Callable<Integer> {
                             started == null ? server.uri : started.uri(), server.keys, count, threads, interval, rest)
                     .print(spec.commandLine().getOut());
         }
+    }
+
+    @Command(
+            name = "busy-keys",
+            description =
+                    "Starts a server, and compares Leasehold with other libraries behind a proxy that delays. The page stays as it is.",
+            mixinStandardHelpOptions = true)
+    int busyKeys(
+            @Parameters(
+                            paramLabel = "NAME",
+                            description = "redis, redis-fsync, postgresql, mariadb, etcd or zookeeper.")
+                    String name,
+            @Option(
+                            names = "--round-trip",
+                            defaultValue = "PT0.01S",
+                            description = "What the proxy adds (${DEFAULT-VALUE}).")
+                    Duration roundTrip,
+            @Option(
+                            names = "--hold",
+                            defaultValue = "PT0.002S",
+                            description = "How long the web service holds a key (${DEFAULT-VALUE}).")
+                    Duration hold,
+            @Option(
+                            names = "--skew",
+                            defaultValue = "0.99",
+                            description = "Zipf's exponent of its keys; 0 for none (${DEFAULT-VALUE}).")
+                    double skew)
+            throws Exception {
+        if (!BEHIND_PROXY.contains(name)) {
+            throw new ParameterException(
+                    spec.commandLine(), "no server '" + name + "'; there are " + String.join(", ", BEHIND_PROXY));
+        }
+        SuiteRun run = new SuiteRun(name, quick, false, Duration.ofHours(1));
+        Suites.busyKeys(run, name, new BusyKeys(roundTrip, hold, skew));
+        spec.commandLine().getOut().println(Report.table(run.result()));
+        return run.hasFailed() ? 1 : 0;
     }
 
     private static long numberFrom(String command) throws IOException, InterruptedException {

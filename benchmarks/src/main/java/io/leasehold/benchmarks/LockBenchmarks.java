@@ -68,7 +68,7 @@ record LockBenchmarks(Sampler sampler) {
     }
 
     /** Two clients take one key in turn. Neither has to wait. */
-    private List<Figure> otherClientsKey(List<Contender> contenders) throws Exception {
+    List<Figure> otherClientsKey(List<Contender> contenders) throws Exception {
         return new Rounds(2, SHORT_WARM_UP, 7)
                 .measure(
                         sampler,

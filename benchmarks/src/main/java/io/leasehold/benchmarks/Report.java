@@ -100,10 +100,7 @@ record Report(Path page, String text) {
                     .collect(joining(", "));
             List<String> row = new ArrayList<>(List.of("[%1$s](#%1$s)".formatted(run.provider()), libraries));
             for (String work : COMPARED) {
-                row.add(fastestRival(run, work)
-                        .flatMap(rival -> run.ours(work).flatMap(ours -> ours.relativeTo(rival)))
-                        .map(Report::ratio)
-                        .orElse("-"));
+                row.add(besideFastest(run, work).map(Report::ratio).orElse("-"));
             }
             rows.add(row);
         }
@@ -116,6 +113,10 @@ record Report(Path page, String text) {
                         .filter(work -> fastestRival(run, work).isPresent())
                         .count()
                 > 1;
+    }
+
+    static Optional<Figure> besideFastest(Run run, String work) {
+        return fastestRival(run, work).flatMap(rival -> run.ours(work).flatMap(ours -> ours.relativeTo(rival)));
     }
 
     private static Optional<Figure> fastestRival(Run run, String work) {
@@ -194,7 +195,7 @@ record Report(Path page, String text) {
     }
 
     /** A table with aligned columns, so that it can also be read in a terminal. The first row is the heading. */
-    private static String markdown(List<List<String>> rows) {
+    static String markdown(List<List<String>> rows) {
         List<Integer> widths = IntStream.range(0, rows.get(0).size())
                 .mapToObj(i ->
                         rows.stream().mapToInt(row -> row.get(i).length()).max().orElseThrow())

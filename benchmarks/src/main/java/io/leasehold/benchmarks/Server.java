@@ -15,6 +15,7 @@ import io.leasehold.servers.ZooKeeperLauncher;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
         if (ports.size() != 1) {
             throw new IllegalArgumentException("a proxy needs one server on 127.0.0.1; the URI names " + ports.size());
         }
-        return new InetSocketAddress("127.0.0.1", Integer.parseInt(ports.get(0)));
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(ports.get(0)));
     }
 
     /** The URI for clients that reach this server through a proxy. */

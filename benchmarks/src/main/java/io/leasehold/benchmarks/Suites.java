@@ -11,6 +11,9 @@ import java.util.stream.Stream;
 /** The suites that {@code ./benchmark} runs, in this order. */
 final class Suites {
 
+    /** Ends the names of the suites that have a network. */
+    static final String DELAYED = "-10ms";
+
     private static final int MANY_KEYS = 10_000;
     /** For DynamoDB Local, and for a database that forces each heartbeat to the disk. More keys are too many for them. */
     private static final int FEWER_KEYS = 2_000;
@@ -38,6 +41,10 @@ final class Suites {
             server("etcd", 90, MANY_KEYS),
             server("zookeeper", 130, MANY_KEYS),
             server("dynamodb", 110, FEWER_KEYS),
+            delayed("redis"),
+            delayed("postgresql"),
+            delayed("etcd"),
+            delayed("zookeeper"),
             new Suite("raft-etcd", 220, Suites::raftBesideEtcd),
             new Suite("s3", 50, run -> locks(run, "s3")),
             new Suite("kubernetes", 65, Suites::electors),
@@ -96,6 +103,16 @@ final class Suites {
                 }
             }
         });
+    }
+
+    private static Suite delayed(String name) {
+        return new Suite(name + DELAYED, 100, run -> busyKeys(run, name, BusyKeys.USUAL));
+    }
+
+    static void busyKeys(SuiteRun run, String name, BusyKeys workloads) throws Exception {
+        try (Server server = start(run, name)) {
+            workloads.measure(run, server);
+        }
     }
 
     private static void locks(SuiteRun run, String name) throws Exception {

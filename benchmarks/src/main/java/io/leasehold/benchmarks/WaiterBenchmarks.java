@@ -22,6 +22,10 @@ record WaiterBenchmarks(Sampler sampler) {
 
     /** 200 threads of several clients wait for one key. Then each takes it once. */
     List<Figure> crowd(List<Contender> all) throws Exception {
+        return crowd(all, sampler.pick(Duration.ofMillis(500), Duration.ofMillis(1_500)));
+    }
+
+    List<Figure> crowd(List<Contender> all, Duration longestRound) throws Exception {
         Rounds rounds = new Rounds(sampler.pick(2, 8), new WarmUp(1, 1), 3);
         return rounds.measure(sampler, waiting(all), (contender, clients, prefix) -> {
             String key = LockBenchmarks.newKey();
@@ -35,7 +39,7 @@ record WaiterBenchmarks(Sampler sampler) {
                 TimeUnit.MILLISECONDS.sleep(400); // until they wait
                 long start = System.nanoTime();
                 first.release();
-                callers.await(sampler.pick(Duration.ofMillis(500), Duration.ofMillis(1_500)));
+                callers.await(longestRound);
                 double perSecond = Math.max(1, grants.sum()) * 1e9 / (System.nanoTime() - start);
                 return List.of(new Sample(Workload.WAITERS.title, "hand-overs/s", perSecond));
             }
@@ -67,7 +71,7 @@ record WaiterBenchmarks(Sampler sampler) {
         });
     }
 
-    private static List<Contender> waiting(List<Contender> all) {
+    static List<Contender> waiting(List<Contender> all) {
         return all.stream()
                 .filter(contender -> contender.waits() && contender.role() != Role.LIMIT)
                 .toList();

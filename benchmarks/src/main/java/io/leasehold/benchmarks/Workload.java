@@ -7,7 +7,8 @@ enum Workload {
     OTHER_CLIENTS_KEY("another client's key"),
     NEW_KEY_32_THREADS("a new key, 32 threads"),
     REFUSED("a refused tryAcquire"),
-    WAITERS("200 waiters");
+    WAITERS("200 waiters"),
+    WEB_SERVICE("a web service");
 
     final String title;
 

@@ -85,6 +85,25 @@ class ReportTest {
                 .doesNotContain("an old table");
     }
 
+    @Test
+    void theTableOfTheReadmeHasTheRangeOfTheRounds() {
+        String work = Workload.WAITERS.title;
+        Figure ours =
+                new Figure("redis-10ms", work, "leasehold", Role.OURS, "hand-overs/s", List.of(100.0, 80.0, 50.0));
+        Figure rival = new Figure("redis-10ms", work, "rival", Role.RIVAL, "hand-overs/s", List.of(40.0, 40.0, 40.0));
+        assertThat(Headline.table(List.of(new Run("redis-10ms", Map.of(), List.of(ours, rival))))
+                        .replaceAll(" +", " "))
+                .contains("| Redis, beside Redisson | - | - | - | **0.50** (0.40-0.80) | - |");
+    }
+
+    @Test
+    void theReadmeOfThisProjectIsThatOfItsFigures() throws IOException {
+        Path readme = Path.of("..", "README.md");
+        assertThat(readme)
+                .as("write it again with ./benchmark --report")
+                .hasContent(Headline.in(readme, Report.runs(Path.of("results"))));
+    }
+
     /** {@code docs/PERFORMANCE.md} is what the stored figures give. */
     @Test
     void thePageOfThisProjectIsThatOfItsFigures() throws IOException {

@@ -1,0 +1,56 @@
+package io.leasehold.benchmarks;
+
+import io.leasehold.Durations;
+import io.leasehold.tck.FaultProxy;
+import io.leasehold.tck.FaultProxy.Direction;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Measures keys that change hands, behind a proxy that delays all traffic. There the number of round trips counts, and not the client's processor time.
+ *
+ * @param hold for how long a thread of the {@link WebService} keeps its key
+ * @param skew of its keys
+ */
+record BusyKeys(Duration roundTrip, Duration hold, double skew) {
+
+    static final BusyKeys USUAL = new BusyKeys(Duration.ofMillis(10), Duration.ofMillis(2), 0.99);
+
+    private static final int ROUNDS = 3;
+
+    BusyKeys {
+        if (roundTrip.isNegative() || hold.isNegative() || !(skew >= 0)) {
+            throw new IllegalArgumentException("round trip, hold and skew are " + roundTrip + ", " + hold + " and "
+                    + skew + "; the minimum of each is 0");
+        }
+    }
+
+    void measure(SuiteRun run, Server server) throws InterruptedException {
+        run.describe(Map.of(
+                "round trip of the proxy",
+                Durations.text(roundTrip),
+                "web service",
+                "holds of " + Durations.text(hold) + ", skew " + skew));
+        try (FaultProxy proxy = FaultProxy.to(server.address())) {
+            String uri = server.uriAt(proxy.address());
+            List<Contender> libraries = Contender.libraries(uri);
+            LockBenchmarks locks = new LockBenchmarks(run.sampler());
+            run.measure("warm-up without the delay", () -> {
+                List<Figure> unused = locks.manyKeys(libraries);
+                return List.of();
+            });
+            Duration oneWay = roundTrip.dividedBy(2);
+            proxy.delay(Direction.TO_SERVER, oneWay, oneWay);
+            proxy.delay(Direction.TO_CLIENT, oneWay, oneWay);
+            run.measure(Workload.SAME_KEY.title, () -> locks.sameKey(libraries));
+            run.measure(Workload.OTHER_CLIENTS_KEY.title, () -> locks.otherClientsKey(libraries));
+            run.measure(
+                    Workload.WEB_SERVICE.title,
+                    () -> new WebService(run.sampler(), hold, skew).measure(libraries, ROUNDS));
+            run.measure(
+                    Workload.WAITERS.title,
+                    () -> new WaiterBenchmarks(run.sampler()).crowd(libraries, Duration.ofMinutes(1)));
+        }
+    }
+}
