@@ -83,7 +83,7 @@ final class WaitQueue {
 
     // only a try writes these, and there is one at a time
     private Duration pause = FIRST_PAUSE;
-    private volatile @Nullable LeaseRecord lastMet;
+    private @Nullable LeaseRecord lastMet;
     private volatile boolean isNotified = true;
     private volatile @Nullable PendingAcquire lastRefused;
     private volatile long lastOutageAt;
@@ -134,7 +134,7 @@ final class WaitQueue {
             }
         }
         opened.close();
-        caller.run(() -> tryFor(caller), threads);
+        beginTry(caller);
         return true;
     }
 
@@ -148,24 +148,37 @@ final class WaitQueue {
             if (state != State.RESTING) {
                 return;
             }
-            timer.cancel();
-            first = callers.getFirst();
-            Duration rest = untilOwnRelease(first);
-            if (!rest.isZero()) {
-                timer = threads.scheduler.schedule(this::wake, rest);
-                return;
-            }
             state = State.TRYING;
             tryBegan = clock.nanoTime();
+            timer.cancel();
+            first = callers.getFirst();
         }
-        first.run(() -> tryFor(first), threads);
+        beginTry(first);
     }
 
-    /** How long the first caller waits for a release of this client to take it along. Not at all while somebody needs an answer. */
-    private synchronized Duration untilOwnRelease(PendingAcquire first) {
-        Optional<ShortHolds.Hold> own = overdue.isEmpty() ? releaser.shortHolds.awaitedBy(first) : Optional.empty();
-        own.ifPresent(hold -> lastMet = hold.record());
-        return own.map(ShortHolds.Hold::left).orElse(Duration.ZERO);
+    private void beginTry(PendingAcquire first) {
+        Optional<ShortHolds.Hold> own = isAnswerNeeded() ? Optional.empty() : releaser.shortHolds.awaitedBy(first);
+        if (own.isPresent()) {
+            restBehind(own.get(), first); // on this thread: the release may come before another one has woken up
+        } else {
+            first.run(() -> tryFor(first), threads);
+        }
+    }
+
+    private synchronized boolean isAnswerNeeded() {
+        return !overdue.isEmpty();
+    }
+
+    /** A try without a request: this client knows who has the key. */
+    private void restBehind(ShortHolds.Hold own, PendingAcquire first) {
+        try {
+            tellLastMet(first);
+            lastMet = own.record();
+            first.spec.onHeldByOther().accept(own.record());
+        } catch (RuntimeException | Error e) {
+            first.result.completeExceptionally(e);
+        }
+        tried(first, new Rest(own.left(), Duration.ZERO));
     }
 
     /** This client is about to release the key. If the first caller rests without a place, that write is its try. */
@@ -237,14 +250,7 @@ final class WaitQueue {
     }
 
     private Rest ask(PendingAcquire first) throws InterruptedException {
-        Duration untilOwnRelease = untilOwnRelease(first);
-        LeaseRecord met = lastMet;
-        if (!first.wasRefused() && met != null) {
-            first.spec.onHeldByOther().accept(met); // it may be granted at its first try
-        }
-        if (!untilOwnRelease.isZero()) {
-            return new Rest(untilOwnRelease, Duration.ZERO);
-        }
+        tellLastMet(first);
         HeldLease lease = acquirer.tryInQueue(first);
         pause = FIRST_PAUSE;
         forgetOutage();
@@ -255,6 +261,13 @@ final class WaitQueue {
             releaser.giveBack(lease);
         }
         return Rest.NONE;
+    }
+
+    /** The caller may be granted at its first try. */
+    private void tellLastMet(PendingAcquire first) {
+        if (!first.wasRefused() && lastMet != null) {
+            first.spec.onHeldByOther().accept(lastMet);
+        }
     }
 
     private void forgetOutage() {
