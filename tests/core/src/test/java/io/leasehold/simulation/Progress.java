@@ -11,6 +11,7 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
+import io.leasehold.UnsafeBackendException;
 import io.leasehold.spi.LeaseRules;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -110,7 +111,9 @@ final class Progress {
     void refused(Application application, Throwable error) {
         checkIdle();
         Wait wait = waits.remove(application);
-        if (inUse == null && wait.since > usedUntil && !isTroubled(application.node, wait.since)) {
+        // a caller shares the request of the one in front of it, which may have vanished before this call
+        double askedAt = wait.since - (scenario.threads > 1 ? longestRequest() : 0);
+        if (inUse == null && wait.since > usedUntil && !isTroubled(application.node, askedAt)) {
             wantedSince = Math.min(wantedSince, wait.since);
             checkIdle(wantedSince);
         }
@@ -130,10 +133,16 @@ final class Progress {
         boolean isDocumented = error instanceof LeaseUnavailableException
                 || error instanceof LeaseOutcomeUnknownException
                 || error instanceof LeaseFencedException
-                || error instanceof CancellationException;
+                || error instanceof CancellationException
+                || (error instanceof UnsafeBackendException && hasLostTerm());
         if (!isDocumented || !(isDisturbed(node) || isAfterFault())) {
             world.fail(Check.ERROR, "%s: %s", node.machine.name, error);
         }
+    }
+
+    /** A failover has lost a raised term. A client that has seen a token of that term refuses the lower ones. */
+    private boolean hasLostTerm() {
+        return world.safety.wentBackSince(0) && world.server.record(World.KEY).term() < world.term();
     }
 
     void handedOver(Lease lease) {
@@ -308,12 +317,17 @@ final class Progress {
                 break;
             }
             if (which.test(wait.getKey()) && !node.isGone()) {
-                // a client that got no answers may ask again after a heartbeat period
-                double troubled = node.machine.troubledUntil() + scenario.ttl / 4 + 3;
+                // a client that got no answers may ask again after a heartbeat period, or when its request has timed out
+                double troubled = node.machine.troubledUntil() + Math.max(scenario.ttl / 4, longestRequest()) + 3;
                 oldest = Math.min(oldest, Math.max(wait.getValue().since, troubled));
             }
         }
         return oldest;
+    }
+
+    /** Half of the window, by the slowest clock ("Time limits" in the contract). */
+    private double longestRequest() {
+        return Math.min(scenario.longestCall, 0.45 * scenario.ttl) / (1 - scenario.clockDrift);
     }
 
     private double calmBound() {
