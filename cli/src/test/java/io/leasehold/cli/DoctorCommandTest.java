@@ -55,11 +55,11 @@ class DoctorCommandTest {
         assertThat(diagnosis(Duration.ofMillis(1), traits, List.of()).proposedTtl())
                 .hasMillis(200);
         assertThat(diagnosis(Duration.ofMillis(100), traits, List.of()).proposedTtl())
-                .hasMillis(3_200);
+                .hasMillis(1_200);
         assertThat(diagnosis(Duration.ofMillis(100), traits, List.of()).changes())
                 .isEmpty();
-        assertThat(diagnosis(Duration.ofMillis(500), traits, List.of()).changes())
-                .containsExactly("a ttl of 15 s is too short for these response times; use at least 16 s");
+        assertThat(diagnosis(Duration.ofMillis(1_500), traits, List.of()).changes())
+                .containsExactly("a ttl of 15 s is too short for these response times; use at least 18 s");
     }
 
     @Test

@@ -317,7 +317,8 @@ final class Progress {
                 break;
             }
             if (which.test(wait.getKey()) && !node.isGone()) {
-                // a client that got no answers may ask again after a heartbeat period, or when its request has timed out
+                // a client that got no answers may ask again after a heartbeat period, or when its request has timed
+                // out
                 double troubled = node.machine.troubledUntil() + Math.max(scenario.ttl / 4, longestRequest()) + 3;
                 oldest = Math.min(oldest, Math.max(wait.getValue().since, troubled));
             }

@@ -117,7 +117,7 @@ class SurvivedOutageTest {
             switch (outage) {
                 case REFUSED -> throw new LeaseUnavailableException("connection refused");
                 case UNANSWERED -> {
-                    clock.freeze(timeout);
+                    clock.advance(timeout); // only this thread waits, so further tries run meanwhile
                     throw new LeaseOutcomeUnknownException("no answer");
                 }
                 case PAUSED -> clock.freeze(length);
