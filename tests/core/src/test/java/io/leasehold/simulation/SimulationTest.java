@@ -38,7 +38,7 @@ class SimulationTest {
             Map.entry(Mutant.LIMIT_FREES_NO_KEY, 39),
             Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 5),
             Map.entry(Mutant.SUSPEND_NOT_NOTICED, 128),
-Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 1239),
+            Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 1239),
             Map.entry(Mutant.CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL, 3),
             Map.entry(Mutant.CONTENDER_BLIND_TO_HEARTBEATS, 2),
             Map.entry(Mutant.CONTENDER_NEVER_TAKES_OVER, 3),
