@@ -42,7 +42,7 @@ final class Benchmarks implements Callable<Integer> {
     private static final Path README = Path.of("README.md");
 
     /** With the build before it, the plain run ends within half an hour. */
-    private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_600);
+    private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_650);
 
     private static final List<String> BEHIND_PROXY =
             List.of("redis", "redis-fsync", "postgresql", "mariadb", "etcd", "zookeeper");
