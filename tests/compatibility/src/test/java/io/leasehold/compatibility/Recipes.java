@@ -49,20 +49,28 @@ final class Recipes {
         List<LeaseRecord> records = store.admin().list(PREFIX, Sample.TIMEOUT);
         // the last grant of the scenario; at an earlier time, ShedLock would take its hold for dead and wait
         Instant then = store.inspect(PREFIX + "shedlock").orElseThrow().acquiredAt();
-        ManualClock clock = new ManualClock();
-        clock.stepWall(Duration.ofMillis(then.toEpochMilli() - clock.wallMillis()));
-        ScriptedProvider memory = new ScriptedProvider(clock);
-        records.forEach(memory::put);
-        try (LeaseClient client =
-                LeaseClient.builder().provider(memory).clock(clock).open()) {
+        try (LeaseClient client = inMemory(records, then)) {
             Recipes recipes = new Recipes(client, records);
             recipes.statusCountsTheHolders();
             recipes.theLeaderStays();
             recipes.allMembersAreFound();
-            recipes.countsMustAgree();
+            recipes.partitionCountsMustAgree();
             recipes.whatIsHeldIsRefused();
             recipes.noJobRunsTwice();
         }
+        // only a living holder's count matters, and a slow server let the permits of one sample run out before the scenario's end
+        LeaseRecord permit = store.inspect(PREFIX + "exports/~permits/permit-0").orElseThrow();
+        try (LeaseClient client = inMemory(records, permit.expiresAt().minus(permit.ttl()))) {
+            new Recipes(client, records).permitCountsMustAgree();
+        }
+    }
+
+    private static LeaseClient inMemory(List<LeaseRecord> records, Instant time) {
+        ManualClock clock = new ManualClock();
+        clock.stepWall(Duration.ofMillis(time.toEpochMilli() - clock.wallMillis()));
+        ScriptedProvider memory = new ScriptedProvider(clock);
+        records.forEach(memory::put);
+        return LeaseClient.builder().provider(memory).clock(clock).open();
     }
 
     private void statusCountsTheHolders() {
@@ -98,10 +106,13 @@ final class Recipes {
                 .containsExactlyInAnyOrder("0", "1", "2", "3", "4");
     }
 
-    private void countsMustAgree() {
+    private void permitCountsMustAgree() {
         assertThatThrownBy(() -> Permits.of(client, spec("exports"), RecipeScenario.PERMITS + 1)
                         .tryAcquire())
                 .isInstanceOf(CountMismatchException.class);
+    }
+
+    private void partitionCountsMustAgree() {
         assertThatThrownBy(() -> Partitions.start(
                         client, spec("outbox"), RecipeScenario.PARTITIONS + 1, RecipeScenario.onAssigned(() -> {})))
                 .isInstanceOf(CountMismatchException.class);
