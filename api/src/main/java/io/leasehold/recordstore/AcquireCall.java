@@ -1,7 +1,7 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.LeaseRecord;
-import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
@@ -26,13 +26,11 @@ final class AcquireCall extends Call<AcquireResult> {
 
     private static final int MOST_ROUNDS_OF_JOINS = 6;
 
-    private final Protocol protocol;
     private final AcquireRequest request;
     private boolean isUnknown;
 
     AcquireCall(Protocol protocol, AcquireRequest request, Duration timeout) {
         super(protocol, "acquire", request.key(), timeout);
-        this.protocol = protocol;
         this.request = request;
     }
 
@@ -41,7 +39,7 @@ final class AcquireCall extends Call<AcquireResult> {
         if (request.turn() != Turn.AWAIT || store.showsUnconfirmedWrites(key)) {
             return Optional.empty();
         }
-        return memory.recall(key)
+        return records.recall(key)
                 .filter(known -> names(known.record()))
                 .map(known -> decide(new Found(known.record(), known.version())).result())
                 .filter(AcquireResult.Granted.class::isInstance);
@@ -53,7 +51,7 @@ final class AcquireCall extends Call<AcquireResult> {
      */
     @Override
     Optional<Known> remembered() {
-        Optional<Known> known = memory.recall(key);
+        Optional<Known> known = records.recall(key);
         isUnknown = known.isEmpty() && request.seenGeneration() == 0;
         if (isUnknown && protocol.triesToCreate(key)) {
             return Optional.of(new Known(LeaseRecord.neverUsed(key), Version.ABSENT));
@@ -82,7 +80,7 @@ final class AcquireCall extends Call<AcquireResult> {
                 LeaseRules.acquire(record, requestFor(record), moment(remaining(found), record, life));
         AcquireResult result = transition.result();
         if (result instanceof AcquireResult.HeldByOther held) {
-            memory.notGranted(request.leaseId());
+            attempts.notGranted(request.leaseId());
             LeaseRecord shown =
                     found.session().map(session -> session.shown(held.record())).orElse(held.record());
             result = new AcquireResult.HeldByOther(shown, held.retryAfter());
@@ -106,24 +104,24 @@ final class AcquireCall extends Call<AcquireResult> {
     private Duration remaining(Found found) {
         LeaseRecord record = found.record();
         if (names(record)) {
-            return memory.ownRemaining(request.leaseId(), record.ttl());
+            return attempts.ownRemaining(request.leaseId(), record.ttl());
         }
         int inFront = record.placeOf(request.leaseId()).orElse(record.queue().size());
         boolean isShortened = request.patience().waitsOutHolder()
                 && LeaseRules.isMinimumHold(record)
                 && found.age().isZero()
-                && record.expiresAt().isBefore(memory.wallTime())
+                && record.expiresAt().isBefore(protocol.wallTime())
                 && request.ttl().compareTo(record.ttl()) < 0;
         // nobody holds the rest of a minimum hold, so no holder depends on this wall clock
         LeaseRecord judged = isShortened ? record.toBuilder().ttl(request.ttl()).build() : record;
-        return memory.remaining(judged, found.session(), inFront);
+        return expiry.remaining(judged, found.session(), inFront);
     }
 
     /** Adds what proves that this process is gone and, to a new waiter, where it is notified of its turn. */
     private LeaseRecord signed(LeaseRecord before, LeaseRecord next) {
         LeaseRecord.Builder signed = next.toBuilder();
         if (names(next) && !LeaseRules.isMinimumHold(next)) { // that must outlast this process
-            memory.identity().ifPresent(signed::process);
+            expiry.identity().ifPresent(signed::process);
         }
         if (joins(before, next)) {
             signed.queue(protocol.withLastWaiterSigned(next.queue()));
@@ -144,20 +142,20 @@ final class AcquireCall extends Call<AcquireResult> {
                         && record.holder().equals(Optional.of(request.holder()))
                         && record.revoked().isEmpty()
                         && record.leaseId()
-                                .filter(id -> memory.issued(id) && !protocol.sessions.isMember(id))
+                                .filter(id -> attempts.issued(id) && !protocol.sessions.isMember(id))
                                 .isPresent());
     }
 
     @Override
     Written send(Found before, LeaseRecord next, Duration timeout) throws Exception {
-        long now = memory.clock.nanoTime();
+        long now = clock.nanoTime();
         if (names(before.record())) {
             return store.confirm(key, before.version(), next, timeout);
         }
         if (names(next)) {
-            memory.attempted(request.leaseId(), now, !next.queue().isEmpty());
+            attempts.attempted(request.leaseId(), now, !next.queue().isEmpty());
         } else if (joins(before.record(), next)) {
-            memory.waits(request.leaseId(), now);
+            attempts.waits(request.leaseId(), now);
             if (isSameLease(before.record(), next)) {
                 return store.join(key, before.version(), next, timeout);
             }
@@ -168,14 +166,14 @@ final class AcquireCall extends Call<AcquireResult> {
     @Override
     void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
         if (names(next)) {
-            memory.applied(request.leaseId(), sentNanos);
+            attempts.applied(request.leaseId(), sentNanos);
         }
         if (names(next) && !names(before)) {
             before.leaseId().ifPresent(protocol.sessions::unnamed);
             if (!protocol.createsFirst
                     && before.holder().isPresent()
                     && !before.holder().equals(next.holder())) {
-                memory.followsOther(request.leaseId());
+                attempts.followsOther(request.leaseId());
             }
         }
     }

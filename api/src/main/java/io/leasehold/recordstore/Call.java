@@ -1,11 +1,12 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
@@ -28,10 +29,7 @@ import java.util.Optional;
  * <p>If a {@link Session} keeps the lease, it is read after the record. Whoever changes the lease of somebody else writes the session first, on the
  * version that it has judged, and then the record, on the version from before that. So the holder cannot extend the lease unnoticed.
  *
- * <p>The token of a first grant has to be above those from before the key was forgotten. The record of the cleanup tells how high they were, and it has
- * the store's lowest term. It is always written before a key is forgotten. So a remembered copy will do if the store compares its version together with
- * the grant ({@link RecordStore#create}). In other stores it counts only if it is read while the key has a record already: then nobody can forget the
- * key unnoticed. There the call first creates a record without a grant.
+ * <p>The first grant of a key needs more, see {@link FirstGrant}.
  */
 abstract class Call<R> {
 
@@ -40,17 +38,15 @@ abstract class Call<R> {
 
     final String key;
     final RecordStore store;
-    final Memory memory;
-    private final boolean mayHaveForgotten;
+    final Protocol protocol;
+    final LeaseClock clock;
+    final OwnAttempts attempts;
+    final RecordCache records;
+    final ExpiryTracker expiry;
     private final String name;
     private final Deadline deadline;
     private long leastGeneration = 1;
-    private long lowestTerm = 1;
-    private long floor = 1;
-
-    /** The version that the record of the cleanup must have for the next write, if that creates the key. */
-    private Optional<Version> guard = Optional.empty();
-
+    private FirstGrant.Limits limits = FirstGrant.Limits.NONE;
     private Optional<Known> last = Optional.empty();
     private Optional<Doubt> doubt = Optional.empty();
     private int refusals;
@@ -83,11 +79,14 @@ abstract class Call<R> {
 
     Call(Protocol protocol, String name, String key, Duration timeout) {
         this.store = protocol.store;
-        this.memory = protocol.memory;
-        this.mayHaveForgotten = protocol.mayHaveForgotten;
+        this.protocol = protocol;
+        this.clock = protocol.clock;
+        this.attempts = protocol.attempts;
+        this.records = protocol.records;
+        this.expiry = protocol.expiry;
         this.name = name;
         this.key = key;
-        this.deadline = new Deadline(timeout, memory.clock);
+        this.deadline = new Deadline(timeout, clock);
     }
 
     /** A record to write on without reading it first. The store compares the version, so an old record costs two requests. */
@@ -104,8 +103,8 @@ abstract class Call<R> {
 
     /** Sends the write of a decision. */
     Written send(Found before, LeaseRecord next, Duration timeout) throws Exception {
-        return guard.isPresent()
-                ? store.create(key, next, guard.get(), timeout)
+        return limits.guard().isPresent()
+                ? store.create(key, next, limits.guard().get(), timeout)
                 : store.compareAndSet(key, before.version(), next, timeout);
     }
 
@@ -114,8 +113,8 @@ abstract class Call<R> {
 
     /** The life is read once for each decision: the record must name the one that its generation is for. */
     final Moment moment(Duration remaining, LeaseRecord record, Life life) {
-        return new Moment(remaining, memory.wallTime(), life.leastGeneration(record))
-                .withFloor(Math.max(leastGeneration, floor));
+        return new Moment(remaining, protocol.wallTime(), life.leastGeneration(record))
+                .withFloor(Math.max(leastGeneration, limits.floor()));
     }
 
     final void raiseLeastGeneration(long generation) {
@@ -124,7 +123,7 @@ abstract class Call<R> {
 
     /** Of the store. It is known, and needed, only for a first grant: the records of all other keys have it. */
     final long lowestTerm() {
-        return lowestTerm;
+        return limits.lowestTerm();
     }
 
     /** The record as this call has read or written it last. */
@@ -155,22 +154,14 @@ abstract class Call<R> {
                 throw unlessInDoubt(new LeaseUnavailableException(
                         what() + " gave way to " + refusals + " other writers of the key"));
             }
-            if (found.record().generation() == 0
-                    && change.next().get().namesLease()
-                    && !key.equals(LeaseAdmin.CLEANUP)) {
-                boolean isAbsent = found.version().equals(Version.ABSENT);
-                Optional<Known> cleanup = isAbsent && store.canCreate(key)
-                        ? cleanupToCompare(change.next().get().term())
-                        : Optional.empty();
-                if (cleanup.isEmpty() && isAbsent && mayHaveForgotten) {
+            if (FirstGrant.is(found.record(), change.next().get())) {
+                Optional<FirstGrant.Limits> learnt = new FirstGrant(protocol, this)
+                        .limits(found.version(), change.next().get().term());
+                if (learnt.isEmpty()) {
                     found = createEmptyRecord();
                     continue;
                 }
-                guard = cleanup.map(Known::version);
-                follow(
-                        cleanup.isPresent()
-                                ? cleanup.get().record()
-                                : readCleanup().record());
+                limits = learnt.get();
                 change = decide(found);
                 if (change.next().isEmpty()) {
                     return change.result(); // below the lowest term, whatever the record says
@@ -192,7 +183,7 @@ abstract class Call<R> {
         return found(read(key));
     }
 
-    private Optional<Stored> read(String anyKey) throws InterruptedException {
+    final Optional<Stored> read(String anyKey) throws InterruptedException {
         Duration left = timeLeft();
         try {
             return store.read(anyKey, left);
@@ -210,17 +201,15 @@ abstract class Call<R> {
         }
         isRead = true;
         isRefused = false;
-        lowestTerm = 1;
-        floor = 1;
-        guard = Optional.empty();
+        limits = FirstGrant.Limits.NONE;
         LeaseRecord record = answer.map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(key));
         learn(record, version);
-        answer.ifPresent(memory::saw);
+        answer.ifPresent(expiry::saw);
         Optional<Keeper> keeper = Optional.empty();
         if (needsSession(record)) {
             Optional<Stored> session = read(Session.keyOf(record));
             keeper = Optional.of(new Keeper(
-                    memory.sawSession(record, session),
+                    expiry.sawSession(record, session),
                     session.map(Stored::version).orElse(Version.ABSENT)));
         }
         return new Found(record, version, answer.map(Stored::age).orElse(Duration.ZERO), keeper);
@@ -228,71 +217,20 @@ abstract class Call<R> {
 
     private void learn(LeaseRecord record, Version version) {
         last = Optional.of(new Known(record, version));
-        memory.learn(record, version);
+        records.learn(record, version);
     }
 
     private Found createEmptyRecord() throws InterruptedException {
-        memory.forget(key);
+        records.forget(key);
         LeaseRecord empty = LeaseRecord.neverUsed(key).toBuilder()
-                .expiresAt(memory.wallTime()) // tells the cleanup how old it is
+                .expiresAt(protocol.wallTime()) // tells the cleanup how old it is
                 .build();
         Written answer = writeHarmless(Version.ABSENT, empty, "create the record");
         return answer.version().isPresent() ? new Found(empty, answer.version().get()) : refused(answer);
     }
 
-    /**
-     * The record of the cleanup, which is created if there is none: not every store can compare what is absent. A remembered one is not used to refuse a
-     * term. Empty if this client may not write it.
-     */
-    private Optional<Known> cleanupToCompare(long term) throws InterruptedException {
-        Optional<Known> remembered = memory.recall(LeaseAdmin.CLEANUP)
-                .filter(known -> isStored(known) && known.record().term() <= term);
-        if (remembered.isPresent()) {
-            return remembered;
-        }
-        Known cleanup = readCleanup();
-        if (isStored(cleanup)) {
-            return Optional.of(cleanup);
-        }
-        LeaseRecord empty =
-                cleanup.record().toBuilder().attributes(Cleanup.UNLISTED).build();
-        Optional<Version> created;
-        try {
-            created = writeHarmless(Version.ABSENT, empty, "create the record of the cleanup")
-                    .version();
-        } catch (LeaseException e) {
-            return Optional.empty(); // if the store is away, the next request tells
-        }
-        created.ifPresent(version -> memory.learn(empty, version));
-        return Optional.of(created.isPresent() ? new Known(empty, created.get()) : readCleanup())
-                .filter(Call::isStored);
-    }
-
-    private static boolean isStored(Known known) {
-        return !known.version().equals(Version.ABSENT);
-    }
-
-    /** Without a record of the cleanup, nothing was ever forgotten, and the lowest term is 1. */
-    private Known readCleanup() throws InterruptedException {
-        Known cleanup = read(LeaseAdmin.CLEANUP)
-                .map(stored -> new Known(stored.record(), stored.version()))
-                .orElseGet(() -> new Known(LeaseRecord.neverUsed(LeaseAdmin.CLEANUP), Version.ABSENT));
-        memory.learn(cleanup.record(), cleanup.version());
-        return cleanup;
-    }
-
-    private void follow(LeaseRecord cleanup) {
-        memory.forget(key);
-        lowestTerm = cleanup.term();
-        if (mayHaveForgotten) {
-            floor = Math.max(
-                    cleanup.generation() + 1, store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
-            floor = Math.max(floor, store.leastFirstGeneration());
-        }
-    }
-
     /** Writes what grants nothing and ends nothing, whether it is applied or not. */
-    private Written writeHarmless(Version expected, LeaseRecord record, String aim) throws InterruptedException {
+    final Written writeHarmless(Version expected, LeaseRecord record, String aim) throws InterruptedException {
         Duration left = timeLeft();
         try {
             return store.compareAndSet(record.key(), expected, record, left);
@@ -312,8 +250,8 @@ abstract class Call<R> {
             return Optional.of(read());
         }
         Duration left = timeLeft();
-        long sent = memory.clock.nanoTime(); // before the write is sent: a slow answer must not extend a lease
-        memory.forget(key);
+        long sent = clock.nanoTime(); // before the write is sent: a slow answer must not extend a lease
+        records.forget(key);
         Written answer;
         try {
             answer = send(before, next, left);
@@ -324,7 +262,7 @@ abstract class Call<R> {
                     && doubt.isEmpty()
                     && !isRefused
                     && isOfHolder(before.record())) {
-                memory.learn(before.record(), before.version()); // the holder may have no time to read it again
+                records.learn(before.record(), before.version()); // the holder may have no time to read it again
             }
             if (e instanceof LeaseException known && !(e instanceof LeaseOutcomeUnknownException)) {
                 throw unlessInDoubt(known);
@@ -353,7 +291,7 @@ abstract class Call<R> {
         if (session.isOver()) {
             return true;
         }
-        Session warned = memory.isSilent(session) ? session.ended() : session.warnedOf(Session.slotOf(lease));
+        Session warned = expiry.isSilent(session) ? session.ended() : session.warnedOf(Session.slotOf(lease));
         LeaseRecord record = warned.record(store.life(session.key()));
         return writeHarmless(keeper.version(), record, "write the session that keeps the lease")
                 .version()
@@ -363,15 +301,15 @@ abstract class Call<R> {
     private Found refused(Written answer) throws InterruptedException {
         isRefused = true;
         refusals++;
-        boolean wasGuarded = guard.isPresent();
+        boolean wasGuarded = limits.guard().isPresent();
         Optional<Stored> current = answer.current();
         if (wasGuarded && current.isPresent() && current.get().record().key().equals(LeaseAdmin.CLEANUP)) {
-            memory.learn(current.get().record(), current.get().version());
+            records.learn(current.get().record(), current.get().version());
             return found(Optional.empty());
         }
         Found instead = current.isPresent() ? found(current) : read();
         if (wasGuarded && instead.version().equals(Version.ABSENT)) {
-            memory.forget(LeaseAdmin.CLEANUP); // so it was that record which had changed
+            records.forget(LeaseAdmin.CLEANUP); // so it was that record which had changed
         }
         return instead;
     }

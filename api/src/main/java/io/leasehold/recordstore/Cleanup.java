@@ -41,7 +41,6 @@ final class Cleanup {
     private static final Duration SOON = Duration.ofSeconds(1);
 
     private final Protocol protocol;
-    private final Memory memory;
     private final RecordScan scan;
     private final String prefix;
     private final Duration idle;
@@ -54,20 +53,19 @@ final class Cleanup {
 
     Cleanup(Protocol protocol, RecordScan scan, String prefix, Duration idle, Duration timeout) {
         this.protocol = protocol;
-        this.memory = protocol.memory;
         this.scan = scan;
         this.prefix = prefix;
         this.idle = idle;
-        this.began = memory.wallTime();
+        this.began = protocol.wallTime();
         this.before = began.minus(idle);
-        this.deadline = new Deadline(timeout, memory.clock);
+        this.deadline = new Deadline(timeout, protocol.clock);
     }
 
     Forgotten run() throws InterruptedException {
         scan.forEachPage(prefix, () -> deadline.required("listing the keys"), Cleanup::keep, this::forget);
         if (prefix.isEmpty() && hasRecords && retryAfter.isZero()) {
             Optional<LeaseId> lease =
-                    acquire(lastCleanup(), List.of(), CleanupProgress.finished(idle, memory.wallTime()));
+                    acquire(lastCleanup(), List.of(), CleanupProgress.finished(idle, protocol.wallTime()));
             if (lease.isPresent()) {
                 release(lease.get());
             }
@@ -85,7 +83,7 @@ final class Cleanup {
 
     private void forget(List<String> page) throws InterruptedException {
         hasRecords = true;
-        Deadline reading = new Deadline(step(), memory.clock);
+        Deadline reading = new Deadline(step(), protocol.clock);
         List<Row> rows = scan.read(page, reading, Cleanup::keep);
         LeaseRecord last = lastCleanup();
         List<Row> over = rows.stream().filter(row -> isOver(row, last.term())).toList();
@@ -93,7 +91,7 @@ final class Cleanup {
                 .map(Row::record)
                 .filter(record -> !Session.isSession(record)) // its generation counts heartbeats
                 .toList();
-        Deadline alone = new Deadline(TTL.dividedBy(2), memory.clock); // begins before the lease does
+        Deadline alone = new Deadline(TTL.dividedBy(2), protocol.clock); // begins before the lease does
         Optional<LeaseId> lease = acquire(
                 last, keys, prefix.isEmpty() ? CleanupProgress.running(last, idle) : CleanupProgress.kept(last));
         if (lease.isPresent()) {
@@ -123,9 +121,9 @@ final class Cleanup {
         if (!isCandidate) {
             return false;
         }
-        memory.saw(row.stored());
+        protocol.expiry.saw(row.stored());
         Duration remaining =
-                memory.remaining(record, row.session(), record.queue().size());
+                protocol.expiry.remaining(record, row.session(), record.queue().size());
         retryAfter(remaining);
         return remaining.isZero();
     }
@@ -165,7 +163,7 @@ final class Cleanup {
             retryAfter(SOON); // another client may have begun; this one goes on with the next page
             return;
         }
-        memory.forget(key);
+        protocol.records.forget(key);
         String failure = "the record of '" + key + "' could not be deleted";
         if (RecordScan.answerOf(failure, () -> protocol.store.delete(key, stored.version(), left))) {
             forgotten++;

@@ -16,7 +16,6 @@ import java.util.Optional;
  */
 final class FloorCall extends Call<LeaseRecord> {
 
-    private final Protocol protocol;
     private final List<FencingToken> keys;
     private final long raisedTo;
 
@@ -28,7 +27,6 @@ final class FloorCall extends Call<LeaseRecord> {
      */
     FloorCall(Protocol protocol, List<FencingToken> keys, long raisedTo, Duration timeout) {
         super(protocol, "sweep", LeaseAdmin.CLEANUP, timeout);
-        this.protocol = protocol;
         this.keys = keys;
         this.raisedTo = raisedTo;
     }

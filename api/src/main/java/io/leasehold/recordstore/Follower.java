@@ -31,14 +31,14 @@ final class Follower implements Changes {
     private final String key;
     private final Interest interest;
     private final Runnable hint;
-    private final Memory memory;
+    private final Protocol protocol;
     private Optional<LeaseRecord> last = Optional.empty();
 
-    Follower(String key, Interest interest, Runnable hint, Memory memory) {
+    Follower(String key, Interest interest, Runnable hint, Protocol protocol) {
         this.key = key;
         this.interest = interest;
         this.hint = hint;
-        this.memory = memory;
+        this.protocol = protocol;
     }
 
     @Override
@@ -70,16 +70,16 @@ final class Follower implements Changes {
         LeaseRecord record = stored.record();
         last = Optional.of(record);
         if (Session.isSession(record)) { // a waiter follows it only to know when its last heartbeat came
-            memory.saw(stored);
+            protocol.expiry.saw(stored);
             return interest == Interest.CHANGES;
         }
-        if (record.leaseId().filter(memory::issued).isEmpty()) {
-            memory.learn(record, stored.version());
-            memory.saw(stored);
+        if (record.leaseId().filter(protocol.attempts::issued).isEmpty()) {
+            protocol.records.learn(record, stored.version());
+            protocol.expiry.saw(stored);
         }
         if (before.isEmpty()) {
             boolean staysWithOthers =
-                    record.namesLease() && record.term() == record.grantedTerm() && !memory.isTurn(record);
+                    record.namesLease() && record.term() == record.grantedTerm() && !protocol.attempts.isTurn(record);
             return interest != Interest.TURN || !staysWithOthers;
         }
         return interest == Interest.CHANGES
@@ -98,7 +98,8 @@ final class Follower implements Changes {
 
     /** A write that leaves the key with others wakes nobody. Who waits under a lower term waits in vain, and so does who has lost its place. */
     private boolean concernsWaiters(LeaseRecord before, LeaseRecord after) {
-        if (after.term() != before.term() || (memory.isTurn(after) && after.generation() != before.generation())) {
+        if (after.term() != before.term()
+                || (protocol.attempts.isTurn(after) && after.generation() != before.generation())) {
             return true;
         }
         if (!after.namesLease()) {
@@ -106,6 +107,7 @@ final class Follower implements Changes {
         }
         // the first waiter has to know which session to follow
         boolean hasNewSession = !after.session().isEmpty() && !after.session().equals(before.session());
-        return memory.hasPlace(before) && (!memory.hasPlace(after) || (hasNewSession && memory.isFirst(after)));
+        return protocol.attempts.hasPlace(before)
+                && (!protocol.attempts.hasPlace(after) || (hasNewSession && protocol.attempts.isFirst(after)));
     }
 }

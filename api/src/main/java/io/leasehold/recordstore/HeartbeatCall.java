@@ -2,7 +2,7 @@ package io.leasehold.recordstore;
 
 import io.leasehold.LeaseRecord;
 import io.leasehold.LossReason;
-import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.LeaseRules.Moment;
@@ -38,7 +38,7 @@ final class HeartbeatCall extends Call<HeartbeatResult> {
         if (best instanceof HeartbeatResult.StillHeld) {
             return Optional.empty();
         }
-        Optional<LeaseRecord> known = memory.recall(key).map(Known::record);
+        Optional<LeaseRecord> known = records.recall(key).map(Known::record);
         return Optional.of(best instanceof Lost lost ? new Lost(lost.reason(), known) : best);
     }
 
@@ -56,7 +56,7 @@ final class HeartbeatCall extends Call<HeartbeatResult> {
 
     @Override
     Optional<Known> remembered() {
-        return memory.recall(key).filter(known -> known.record().leaseId().equals(Optional.of(guard.leaseId())));
+        return records.recall(key).filter(known -> known.record().leaseId().equals(Optional.of(guard.leaseId())));
     }
 
     @Override
@@ -67,16 +67,16 @@ final class HeartbeatCall extends Call<HeartbeatResult> {
     }
 
     private Transition<HeartbeatResult> judge(LeaseRecord record) {
-        Duration remaining = memory.ownRemaining(guard.leaseId(), guard.ttl());
+        Duration remaining = attempts.ownRemaining(guard.leaseId(), guard.ttl());
         Transition<HeartbeatResult> transition =
-                LeaseRules.heartbeat(record, beat, new Moment(remaining, memory.wallTime()));
+                LeaseRules.heartbeat(record, beat, new Moment(remaining, protocol.wallTime()));
         return new Transition<>(transition.next(), explained(transition.result()));
     }
 
     /** A grant that is missing was not deleted if another server has taken over since it was last confirmed. */
     private HeartbeatResult explained(HeartbeatResult result) {
         Life life = store.life(key);
-        boolean isNewLife = !life.equals(Life.ENDLESS) && memory.appliedBefore(guard.leaseId(), life.seenNanos());
+        boolean isNewLife = !life.equals(Life.ENDLESS) && attempts.appliedBefore(guard.leaseId(), life.seenNanos());
         return isNewLife && result instanceof Lost lost && lost.reason() == LossReason.MISSING
                 ? new Lost(LossReason.FAILED_OVER, lost.observed())
                 : result;
@@ -89,7 +89,7 @@ final class HeartbeatCall extends Call<HeartbeatResult> {
 
     @Override
     void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
-        memory.applied(guard.leaseId(), sentNanos);
+        attempts.applied(guard.leaseId(), sentNanos);
         sessions.unnamed(guard.leaseId());
     }
 }

@@ -22,20 +22,18 @@ final class Joiner {
     private static final Duration LEAST = Duration.ofMillis(1);
 
     private final Protocol protocol;
-    private final Memory memory;
     private final AcquireRequest request;
     private final boolean overtakes;
 
     Joiner(Protocol protocol, Join join) {
         this.protocol = protocol;
-        this.memory = protocol.memory;
         this.request = join.request();
         this.overtakes = join.overtakes();
     }
 
     /** The record of the lease that is being released, with this attempt in its queue; the same record if it gets no place. */
     LeaseRecord addTo(LeaseRecord held) {
-        LeaseRecord joined = LeaseRules.acquire(held, request, new Moment(held.ttl(), memory.wallTime()))
+        LeaseRecord joined = LeaseRules.acquire(held, request, new Moment(held.ttl(), protocol.wallTime()))
                 .next()
                 .orElse(held);
         // a higher term would empty the queue, which only the attempt's own request may do
@@ -45,9 +43,9 @@ final class Joiner {
         List<Waiter> queue = new ArrayList<>(protocol.withLastWaiterSigned(joined.queue()));
         if (overtakes && queue.size() > 1) {
             Collections.rotate(queue, 1);
-            memory.overtakes(request.leaseId());
+            protocol.attempts.overtakes(request.leaseId());
         } else {
-            memory.waits(request.leaseId(), memory.clock.nanoTime());
+            protocol.attempts.waits(request.leaseId(), protocol.clock.nanoTime());
         }
         return joined.toBuilder().queue(queue).build();
     }
@@ -60,12 +58,13 @@ final class Joiner {
     AcquireResult answerFrom(LeaseRecord record) {
         int inFront = record.placeOf(request.leaseId()).orElse(-1);
         if (inFront < 0 && !hasTurn(record)) {
-            memory.ended(request.leaseId());
+            protocol.attempts.ended(request.leaseId());
         }
-        Duration remaining =
-                inFront < 0 ? record.ttl() : Durations.max(LEAST, memory.remaining(record, Optional.empty(), inFront));
+        Duration remaining = inFront < 0
+                ? record.ttl()
+                : Durations.max(LEAST, protocol.expiry.remaining(record, Optional.empty(), inFront));
         Transition<AcquireResult> awaited =
-                LeaseRules.acquire(record, request.withTurn(Turn.AWAIT), new Moment(remaining, memory.wallTime()));
+                LeaseRules.acquire(record, request.withTurn(Turn.AWAIT), new Moment(remaining, protocol.wallTime()));
         if (awaited.next().isPresent()) { // the key is reserved for it, and its own write has to take it
             return new AcquireResult.HeldByOther(record, LEAST);
         }

@@ -1,6 +1,7 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
@@ -45,7 +46,8 @@ final class OwnSession implements SharedHeartbeat {
     final String key;
     private final OwnSessions all;
     private final RecordStore store;
-    private final Memory memory;
+    private final LeaseClock clock;
+    private final OwnAttempts attempts;
     private final Group group;
     private final Life life;
 
@@ -80,10 +82,11 @@ final class OwnSession implements SharedHeartbeat {
 
     private record Leaving(int slot, long extendedNanos) {}
 
-    OwnSession(OwnSessions all, RecordStore store, Memory memory, Group group, String key) {
+    OwnSession(OwnSessions all, RecordStore store, LeaseClock clock, OwnAttempts attempts, Group group, String key) {
         this.all = all;
         this.store = store;
-        this.memory = memory;
+        this.clock = clock;
+        this.attempts = attempts;
         this.group = group;
         this.key = key;
         this.life = store.life(key);
@@ -97,7 +100,7 @@ final class OwnSession implements SharedHeartbeat {
 
     int reserve() {
         if (members.isEmpty()) {
-            forgetExpired(memory.clock.nanoTime());
+            forgetExpired(clock.nanoTime());
         }
         reserved++;
         return slots++;
@@ -127,7 +130,7 @@ final class OwnSession implements SharedHeartbeat {
                 new BitSet(),
                 new BitSet(),
                 false,
-                memory.wallTime().plus(group.ttl()));
+                Instant.ofEpochMilli(clock.wallMillis()).plus(group.ttl()));
         try {
             Written answer = store.compareAndSet(key, Version.ABSENT, empty.record(life), all.timeToCreate(timeout));
             synchronized (all) {
@@ -208,7 +211,7 @@ final class OwnSession implements SharedHeartbeat {
         }
         all.countMembers(-1);
         if (extendedNanos.isPresent()) {
-            memory.applied(lease, extendedNanos.getAsLong());
+            attempts.applied(lease, extendedNanos.getAsLong());
             leaving.put(lease, new Leaving(member.slot(), extendedNanos.getAsLong()));
         } else {
             keeps.clear(member.slot());
@@ -224,7 +227,7 @@ final class OwnSession implements SharedHeartbeat {
 
     @Override
     public Collection<LeaseId> send(Duration timeout) throws InterruptedException {
-        Deadline deadline = new Deadline(timeout, memory.clock);
+        Deadline deadline = new Deadline(timeout, clock);
         String what = "the heartbeat of session '" + key + "'";
         long before = writtenBeat();
         boolean isAnswered = false;
@@ -253,7 +256,7 @@ final class OwnSession implements SharedHeartbeat {
     private void extend(Deadline deadline, String what) throws Exception {
         while (true) {
             long confirmed;
-            long sent = memory.clock.nanoTime();
+            long sent = clock.nanoTime();
             Optional<Version> known;
             Optional<Write> write;
             synchronized (all) {
@@ -338,7 +341,7 @@ final class OwnSession implements SharedHeartbeat {
             }
 
             version = Optional.empty(); // until there is an answer
-            Instant expiresAt = memory.wallTime().plus(group.ttl());
+            Instant expiresAt = Instant.ofEpochMilli(clock.wallMillis()).plus(group.ttl());
             Session next =
                     new Session(key, group.ttl(), ++beat, (BitSet) keeps.clone(), new BitSet(), false, expiresAt);
             return Optional.of(new Write(key, expected, next.record(life)));
@@ -430,7 +433,7 @@ final class OwnSession implements SharedHeartbeat {
         if (!members.isEmpty() || reserved > 0) {
             return false;
         }
-        forgetExpired(memory.clock.nanoTime());
+        forgetExpired(clock.nanoTime());
         return leaving.isEmpty();
     }
 

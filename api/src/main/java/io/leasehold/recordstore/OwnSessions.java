@@ -2,6 +2,7 @@ package io.leasehold.recordstore;
 
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.ProviderTraits;
 import io.leasehold.spi.Deadline;
@@ -39,7 +40,8 @@ final class OwnSessions {
     private static final int SECONDS_OF_SAVED_CHECKS = 60;
 
     private final RecordStore store;
-    private final Memory memory;
+    private final LeaseClock clock;
+    private final OwnAttempts attempts;
     private final double checksPerSecond;
     private final Map<Group, List<OwnSession>> sessions = new HashMap<>();
 
@@ -61,11 +63,12 @@ final class OwnSessions {
         }
     }
 
-    OwnSessions(RecordStore store, Memory memory, double checksPerSecond) {
+    OwnSessions(RecordStore store, LeaseClock clock, OwnAttempts attempts, double checksPerSecond) {
         this.store = store;
-        this.memory = memory;
+        this.clock = clock;
+        this.attempts = attempts;
         this.checksPerSecond = checksPerSecond;
-        this.savedAtNanos = memory.clock.nanoTime();
+        this.savedAtNanos = clock.nanoTime();
     }
 
     /** The caller calls {@link #unreserve} when its heartbeat has ended. */
@@ -85,7 +88,7 @@ final class OwnSessions {
         for (int i = 0; i < MOST_NAMES && !store.life(key).name().equals(group.life()); i++) {
             key = randomKey();
         }
-        OwnSession session = new OwnSession(this, store, memory, group, key);
+        OwnSession session = new OwnSession(this, store, clock, attempts, group, key);
         sessions.computeIfAbsent(group, any -> new ArrayList<>()).add(session);
         return session;
     }
@@ -153,7 +156,7 @@ final class OwnSessions {
         if (Double.isInfinite(checksPerSecond)) {
             return wanted;
         }
-        long now = memory.clock.nanoTime();
+        long now = clock.nanoTime();
         savedChecks = Math.min(
                 checksPerSecond * SECONDS_OF_SAVED_CHECKS,
                 savedChecks + checksPerSecond * (now - savedAtNanos) / NANOS_PER_SECOND);
@@ -166,7 +169,7 @@ final class OwnSessions {
 
     /** Deletes the records of sessions that no lease needs any more. Those of clients that were killed stay until the cleanup finds them. */
     void close() {
-        Deadline deadline = new Deadline(LONGEST_DELETE, memory.clock);
+        Deadline deadline = new Deadline(LONGEST_DELETE, clock);
         for (OwnSession session : all()) {
             session.deleteIfUnused(deadline);
         }

@@ -3,6 +3,7 @@ package io.leasehold.recordstore;
 import io.leasehold.Capability;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
@@ -36,12 +37,15 @@ import java.util.function.BooleanSupplier;
 
 /**
  * The calls of one provider. {@link Call} tells how each becomes reads and writes of records. {@link LeaseRules} decides what happens to a record, and
- * {@link Memory} knows how long a lease still lasts. Thread-safe.
+ * {@link ExpiryTracker} knows how long a lease still lasts. Thread-safe.
  */
 final class Protocol {
 
     final RecordStore store;
-    final Memory memory;
+    final LeaseClock clock;
+    final OwnAttempts attempts;
+    final RecordCache records;
+    final ExpiryTracker expiry;
     final OwnSessions sessions;
     final ShortLivedKeys shortLived;
 
@@ -56,8 +60,11 @@ final class Protocol {
 
     Protocol(RecordStoreProvider.Builder settings, BooleanSupplier forgetsKeys) {
         this.store = settings.store;
-        this.memory = new Memory(settings);
-        this.sessions = new OwnSessions(store, memory, settings.checksPerSecond);
+        this.clock = settings.context.clock();
+        this.attempts = new OwnAttempts(settings);
+        this.records = new RecordCache(settings, attempts);
+        this.expiry = new ExpiryTracker(settings);
+        this.sessions = new OwnSessions(store, clock, attempts, settings.checksPerSecond);
         this.createsFirst = settings.createsFirst;
         this.mayHaveForgotten = settings.traits.capabilities().contains(Capability.FORGETS_KEYS)
                 || settings.traits.withdrawn().containsKey(Capability.FORGETS_KEYS);
@@ -72,8 +79,13 @@ final class Protocol {
     boolean triesToCreate(String key) {
         return store.canCreate(key)
                 ? (createsFirst || wasLastUnknownKeyNew)
-                        && memory.recall(LeaseAdmin.CLEANUP).isPresent()
+                        && records.recall(LeaseAdmin.CLEANUP).isPresent()
                 : createsFirst;
+    }
+
+    /** No holder depends on it. */
+    Instant wallTime() {
+        return Instant.ofEpochMilli(clock.wallMillis());
     }
 
     void metUnknownKey(boolean isNew) {
@@ -94,7 +106,7 @@ final class Protocol {
         sessions.drop(guard.leaseId()); // the record may soon name another slot, or none
         Optional<Slot> slot = beat.mayBeShared() ? Optional.of(sessions.reserve(guard)) : Optional.empty();
         try {
-            Deadline deadline = new Deadline(timeout, memory.clock);
+            Deadline deadline = new Deadline(timeout, clock);
             boolean isShared = slot.isPresent() && slot.get().session().create(timeout);
             Optional<Slot> named = isShared ? slot : Optional.empty();
             HeartbeatCall call =
@@ -123,7 +135,7 @@ final class Protocol {
     }
 
     private ReleaseResult release(ReleaseCall call, Duration timeout) throws InterruptedException {
-        Deadline deadline = new Deadline(timeout, memory.clock);
+        Deadline deadline = new Deadline(timeout, clock);
         ReleaseResult result = call.run();
         call.last().ifPresent(shortLived::freed);
         shortLived.helpIfBehind(deadline);
@@ -135,7 +147,7 @@ final class Protocol {
         List<Waiter> signed = new ArrayList<>(queue);
         Waiter own = signed.remove(signed.size() - 1);
         signed.add(new Waiter(
-                own.leaseId(), own.holder(), own.ttl(), memory.identity(), store.mailbox(), own.attributes()));
+                own.leaseId(), own.holder(), own.ttl(), expiry.identity(), store.mailbox(), own.attributes()));
         return signed;
     }
 
@@ -161,7 +173,7 @@ final class Protocol {
 
     /** Takes away the lease that it finds first, and no later one. The answer is empty if nobody held the key. */
     Optional<LeaseRecord> revoke(String key, RevokeOrder order, Duration timeout) throws InterruptedException {
-        Instant now = memory.wallTime();
+        Instant now = wallTime();
         return new Call<Optional<LeaseRecord>>(this, "revoke", LeaseSpec.requireKey(key), timeout) {
             private Optional<LeaseId> sentFor = Optional.empty();
 
@@ -220,7 +232,7 @@ final class Protocol {
             }
         }.run();
         if (!published.namesLease()) {
-            memory.forget(key);
+            records.forget(key);
         }
         return published;
     }
@@ -228,7 +240,7 @@ final class Protocol {
     /** Otherwise a record without a grant would look as if it could be forgotten at once. */
     private LeaseRecord dated(LeaseRecord record) {
         return record.generation() == 0
-                ? record.toBuilder().expiresAt(memory.wallTime()).build()
+                ? record.toBuilder().expiresAt(wallTime()).build()
                 : record;
     }
 

@@ -39,7 +39,7 @@ final class RecordScan {
     private static final int KEYS_PER_INSPECTION = 256;
 
     private final RecordStore store;
-    private final Memory memory;
+    private final Protocol protocol;
 
     /** A record, and the session that keeps its lease. */
     record Row(Stored stored, Optional<Session> session) {
@@ -59,9 +59,9 @@ final class RecordScan {
         void of(List<String> keys) throws InterruptedException;
     }
 
-    RecordScan(RecordStore store, Memory memory) {
-        this.store = store;
-        this.memory = memory;
+    RecordScan(Protocol protocol) {
+        this.store = protocol.store;
+        this.protocol = protocol;
     }
 
     /** The parameters are those of {@link RecordStore#scanKeys}. */
@@ -108,18 +108,18 @@ final class RecordScan {
             Set<String> absent = new HashSet<>(page);
             List<Row> rows = answerOf(
                     "the records could not be read",
-                    () -> read(page, new Deadline(timeout, memory.clock), unreadable -> {
+                    () -> read(page, new Deadline(timeout, protocol.clock), unreadable -> {
                         throw unreadable;
                     }));
             for (Row row : rows) {
                 absent.remove(row.record().key());
-                memory.learn(row.record(), row.stored().version());
-                memory.saw(row.stored());
+                protocol.records.learn(row.record(), row.stored().version());
+                protocol.expiry.saw(row.stored());
                 if (!Protocol.isUnused(row.record())) {
                     records.add(row.shown());
                 }
             }
-            absent.forEach(key -> memory.learn(LeaseRecord.neverUsed(key), Version.ABSENT));
+            absent.forEach(key -> protocol.records.learn(LeaseRecord.neverUsed(key), Version.ABSENT));
         }
         return records;
     }
@@ -161,7 +161,7 @@ final class RecordScan {
             LeaseRecord lease, CompletableFuture<Optional<Stored>> answer, Deadline deadline)
             throws InterruptedException {
         try {
-            return Optional.of(memory.sawSession(lease, await(answer, deadline)));
+            return Optional.of(protocol.expiry.sawSession(lease, await(answer, deadline)));
         } catch (InvalidLeaseRecordException e) {
             return Optional.empty();
         }

@@ -139,7 +139,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     @Override
     public List<LeaseRecord> inspectAll(List<String> keys, Duration timeout) throws InterruptedException {
         requireOpen();
-        return new RecordScan(store, protocol.memory).inspect(keys, timeout);
+        return new RecordScan(protocol).inspect(keys, timeout);
     }
 
     @Override
@@ -158,7 +158,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         if (!traits.withdrawn().containsKey(capability)) {
             traits = traits.withdraw(capability, reason);
             if (capability == Capability.INSTANT_TAKEOVER) {
-                protocol.memory.dropWitness();
+                protocol.expiry.dropWitness();
             }
             context.withdrawn(capability, reason);
         }
@@ -195,7 +195,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
 
     private Watch follow(String key, Interest interest, Runnable hint) {
         requireOpen();
-        Follower follower = new Follower(key, interest, hint, protocol.memory);
+        Follower follower = new Follower(key, interest, hint, protocol);
         try {
             return interest == Interest.TURN ? store.watchMailbox(key, follower) : store.watch(key, follower);
         } catch (RuntimeException e) {
@@ -449,7 +449,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         static Observations inMemory(LeaseClock clock, int keys) {
             record Sighting(String mark, long sinceNanos) {}
 
-            Cache<String, Sighting> sightings = Memory.cache(keys);
+            Cache<String, Sighting> sightings = RecordCache.bounded(keys);
             return (key, mark, age) -> {
                 long now = clock.nanoTime();
                 Sighting told = new Sighting(mark, now - age.toNanos());

@@ -1,7 +1,7 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.LeaseRecord;
-import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.LeaseRules.Transition;
@@ -16,20 +16,18 @@ final class ReleaseCall extends Call<ReleaseResult> {
     /** A waiter that has joined within this part of its ttl has shown that it is alive, as a new holder does. */
     private static final int RECENT_PART_OF_TTL = 100;
 
-    private final Protocol protocol;
     private final ReleaseRequest request;
     private final Optional<Joiner> joiner;
 
     ReleaseCall(Protocol protocol, ReleaseRequest request, Optional<Joiner> joiner, Duration timeout) {
         super(protocol, "release", request.key(), timeout);
-        this.protocol = protocol;
         this.request = request;
         this.joiner = joiner;
     }
 
     @Override
     Optional<Known> remembered() {
-        return memory.recall(key);
+        return records.recall(key);
     }
 
     @Override
@@ -55,7 +53,7 @@ final class ReleaseCall extends Call<ReleaseResult> {
             return next;
         }
         boolean isOfJoiner = joiner.filter(own -> own.hasTurn(next)).isPresent();
-        if (!isOfJoiner && !memory.hasQueueFormedWithin(released, next.ttl().dividedBy(RECENT_PART_OF_TTL))) {
+        if (!isOfJoiner && !attempts.hasQueueFormedWithin(released, next.ttl().dividedBy(RECENT_PART_OF_TTL))) {
             return next;
         }
         return next.toBuilder()
@@ -67,15 +65,15 @@ final class ReleaseCall extends Call<ReleaseResult> {
 
     @Override
     boolean isOfHolder(LeaseRecord record) {
-        return memory.issued(request.leaseId()) || !names(record);
+        return attempts.issued(request.leaseId()) || !names(record);
     }
 
     @Override
     void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {
-        if (memory.followedOther(request.leaseId()) && !next.namesLease()) {
-            memory.forget(key); // probably another will have it again, and a read costs less than a refused write
+        if (attempts.followedOther(request.leaseId()) && !next.namesLease()) {
+            records.forget(key); // probably another will have it again, and a read costs less than a refused write
         }
-        memory.ended(request.leaseId());
+        attempts.ended(request.leaseId());
         protocol.sessions.unnamed(request.leaseId());
     }
 

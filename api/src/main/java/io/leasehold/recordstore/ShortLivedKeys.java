@@ -3,7 +3,7 @@ package io.leasehold.recordstore;
 import io.leasehold.FencingToken;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
-import io.leasehold.recordstore.Memory.Known;
+import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
@@ -43,7 +43,6 @@ final class ShortLivedKeys implements Sweeper {
     private static final int MOST = 10_000;
 
     private final Protocol protocol;
-    private final Memory memory;
     private final BooleanSupplier forgetsKeys;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final Map<String, Freed> waiting = new LinkedHashMap<>();
@@ -54,9 +53,8 @@ final class ShortLivedKeys implements Sweeper {
 
     ShortLivedKeys(Protocol protocol, BooleanSupplier forgetsKeys) {
         this.protocol = protocol;
-        this.memory = protocol.memory;
         this.forgetsKeys = forgetsKeys;
-        this.dueUpToNanos = memory.clock.nanoTime() - 1;
+        this.dueUpToNanos = protocol.clock.nanoTime() - 1;
     }
 
     /** Takes note of what a release has left, if that is a free record of a short-lived key. */
@@ -84,7 +82,7 @@ final class ShortLivedKeys implements Sweeper {
         }
         waiting.put(
                 freed.key(),
-                new Freed(freed.key(), freed.version(), freed.term(), freed.generation(), memory.clock.nanoTime()));
+                new Freed(freed.key(), freed.version(), freed.term(), freed.generation(), protocol.clock.nanoTime()));
         highestGeneration = Math.max(highestGeneration, freed.generation());
     }
 
@@ -118,7 +116,7 @@ final class ShortLivedKeys implements Sweeper {
             return Optional.empty();
         }
         Freed oldest = waiting.values().iterator().next();
-        long now = memory.clock.nanoTime();
+        long now = protocol.clock.nanoTime();
         long left = LONGEST_WAIT.toNanos() - (now - oldest.nanos());
         if (left <= 0) {
             dueUpToNanos = now - LONGEST_WAIT.toNanos() / 2;
@@ -133,7 +131,7 @@ final class ShortLivedKeys implements Sweeper {
     @Override
     public boolean sweep(boolean isClosing, Duration timeout) throws InterruptedException {
         List<Freed> batch = take(RecordStore.MAX_DELETES, isClosing);
-        delete(batch, new Deadline(timeout, memory.clock));
+        delete(batch, new Deadline(timeout, protocol.clock));
         return !batch.isEmpty();
     }
 
@@ -162,7 +160,7 @@ final class ShortLivedKeys implements Sweeper {
         try {
             Map<String, Version> expected = belowFloor(batch, deadline);
             if (!expected.isEmpty()) {
-                expected.keySet().forEach(memory::forget);
+                expected.keySet().forEach(protocol.records::forget);
                 Duration left = deadline.required("deleting the records of short-lived keys");
                 boolean unused = RecordScan.answerOf("the records of short-lived keys could not be deleted", () -> {
                     protocol.store.deleteAll(expected, left);

@@ -33,7 +33,7 @@ final class StoreAdmin implements LeaseAdmin {
     StoreAdmin(Protocol protocol, Runnable requireOpen, BooleanSupplier forgetsKeys) {
         this.store = protocol.store;
         this.protocol = protocol;
-        this.scan = new RecordScan(store, protocol.memory);
+        this.scan = new RecordScan(protocol);
         this.requireOpen = requireOpen;
         this.forgetsKeys = forgetsKeys;
     }
@@ -75,7 +75,7 @@ final class StoreAdmin implements LeaseAdmin {
     }
 
     private Deadline within(Duration timeout) {
-        return new Deadline(timeout, protocol.memory.clock);
+        return new Deadline(timeout, protocol.clock);
     }
 
     private static List<LeaseRecord> listed(List<RecordScan.Row> rows) {

@@ -58,7 +58,8 @@ final class Recipes {
             recipes.whatIsHeldIsRefused();
             recipes.noJobRunsTwice();
         }
-        // only a living holder's count matters, and a slow server let the permits of one sample run out before the scenario's end
+        // only a living holder's count matters, and a slow server let the permits of one sample run out before the
+        // scenario's end
         LeaseRecord permit = store.inspect(PREFIX + "exports/~permits/permit-0").orElseThrow();
         try (LeaseClient client = inMemory(records, permit.expiresAt().minus(permit.ttl()))) {
             new Recipes(client, records).permitCountsMustAgree();

@@ -24,7 +24,8 @@ enum Mutant {
             "client/Acquirer.java",
             "isSoon ? inQueue.awaiting() :",
             "true ? new Attempt(inQueue.caller, inQueue.request.withTurn(Turn.AWAIT), clock.start()) :"),
-    OVERTAKEN_WAITER_COUNTS_AS_NEW("recordstore/Memory.java", "clock.nanoTime() - LONG_AGO_NANOS", "clock.nanoTime()"),
+    OVERTAKEN_WAITER_COUNTS_AS_NEW(
+            "recordstore/OwnAttempts.java", "clock.nanoTime() - LONG_AGO_NANOS", "clock.nanoTime()"),
 
     JOINER_OVERTAKES_FOR_EVER(
             "client/WaitQueue.java",
@@ -37,34 +38,35 @@ enum Mutant {
             "ValidityWindow.of(sent, lease.timing",
             "ValidityWindow.of(clock.start(), lease.timing"),
     CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL(
-            "recordstore/Memory.java",
+            "recordstore/ExpiryTracker.java",
             "lasts(record).plus(HEAD_START",
             "lasts(record).multipliedBy(9).dividedBy(10).plus(HEAD_START"),
     CONTENDER_BLIND_TO_HEARTBEATS("spi/LeaseRules.java", "+ \" beat \" + record.beat())", ")"),
-    CONTENDER_NEVER_TAKES_OVER("recordstore/Memory.java", ".minus(silence)", ""),
+    CONTENDER_NEVER_TAKES_OVER("recordstore/ExpiryTracker.java", ".minus(silence)", ""),
     GENERATION_RESET_ON_RELEASE("spi/LeaseRules.java", "next.free()", "next.free().generation(0)"),
     TERM_RESET_ON_RELEASE("spi/LeaseRules.java", "next.free()", "next.free().term(1).grantedTerm(1)"),
     PLACE_KEPT_AFTER_GIVING_UP("spi/LeaseRules.java", "without(request.leaseId(), record.queue())", "record.queue()"),
     SUCCESSOR_IGNORED("spi/LeaseRules.java", "return isPromised ?", "return false ?"),
     FAILOVER_IGNORED(
-            "recordstore/Call.java", "memory.wallTime(), life.leastGeneration(record))", "memory.wallTime(), 1)"),
-    CRASH_RESTARTS_NO_OBSERVATION("recordstore/Memory.java", "store.life(key).name()", "store.life(key).id()"),
-    FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/Call.java", "Math.max(cleanup.generation() + 1,", "Math.max(1,"),
-    FIRST_GRANT_COMPARES_NO_CLEANUP("recordstore/Call.java", "guard = cleanup.map(Known::version);", ""),
-    FIRST_GRANT_IGNORES_THE_COUNT_OF_WRITES("recordstore/Call.java", "store.leastFirstGeneration()", "1"),
+            "recordstore/Call.java", "protocol.wallTime(), life.leastGeneration(record))", "protocol.wallTime(), 1)"),
+    CRASH_RESTARTS_NO_OBSERVATION("recordstore/ExpiryTracker.java", "store.life(key).name()", "store.life(key).id()"),
+    FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/FirstGrant.java", "cleanup.generation() + 1,", "1,"),
+    FIRST_GRANT_COMPARES_NO_CLEANUP("recordstore/FirstGrant.java", "compared.map(Known::version)", "Optional.empty()"),
+    FIRST_GRANT_IGNORES_THE_COUNT_OF_WRITES("recordstore/FirstGrant.java", "store.leastFirstGeneration()", "1"),
     SESSION_ALTHOUGH_REFUSED(
             "recordstore/RecordStoreProvider.java", "store.allowsSession(", "!String.valueOf(1).equals("),
     SWEEP_RAISES_NO_FLOOR("recordstore/FloorCall.java", "last.generation() <= record.generation()", "true"),
     SWEEP_DELETES_A_TURN("recordstore/ShortLivedKeys.java", "|| LeaseRules.signOfLife(record).isPresent()", ""),
     SWEEP_DELETES_A_RAISED_TERM("recordstore/ShortLivedKeys.java", "freed.term() <= cleanup.term()", "true"),
     FORGOTTEN_WITH_ITS_RAISED_TERM("spi/LeaseRules.java", "return record.term() <= lowestTerm &&", "return"),
-    FIRST_GRANT_IGNORES_THE_LOWEST_TERM("recordstore/Call.java", "lowestTerm = cleanup.term();", ""),
+    FIRST_GRANT_IGNORES_THE_LOWEST_TERM("recordstore/FirstGrant.java", "new Limits(cleanup.term(),", "new Limits(1,"),
     LOWEST_TERM_SKIPS_PRESENT_KEYS("recordstore/StoreAdmin.java", "row.record().term() < lowest &&", "false &&"),
     FORGOTTEN_BY_THE_WALL_CLOCK("recordstore/Cleanup.java", "return remaining.isZero();", "return true;"),
     DEAD_WAITERS_KEEP_A_RECORD("recordstore/Cleanup.java", "record.toBuilder().queue(List.of()).build()", "record"),
     SESSION_DROPS_LIVING_LEASES("recordstore/OwnSession.java", "(BitSet) keeps.clone()", "new BitSet()"),
     SESSION_NAMED_BEFORE_IT_EXISTS("recordstore/Protocol.java", "&& slot.get().session().create(timeout)", ""),
-    MISSING_SESSION_COUNTS_AS_DEAD("recordstore/Memory.java", "session.beat() == 0 && ofSession", "false && ofSession");
+    MISSING_SESSION_COUNTS_AS_DEAD(
+            "recordstore/ExpiryTracker.java", "session.beat() == 0 && ofSession", "false && ofSession");
 
     final String file;
     final String right;
