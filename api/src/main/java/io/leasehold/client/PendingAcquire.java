@@ -41,10 +41,10 @@ final class PendingAcquire {
     final CompletableFuture<HeldLease> result = new CompletableFuture<>();
 
     /** What the caller has seen of the key while it waits. */
-    final Pace pace;
+    final TurnStatistics pace;
 
     /** The holder that seems to be dead, if the caller only stays for that; else null. */
-    private final @Nullable SilentHolder silentHolder;
+    private final @Nullable SuspectedDeadHolder silentHolder;
 
     /** Who had the key when the back end answered last. */
     private volatile @Nullable HeldByOther heldBy;
@@ -89,12 +89,12 @@ final class PendingAcquire {
         this.clock = clock;
         this.calledAt = clock.nanoTime();
         this.callSite = leaks.callSite(calledAt);
-        this.pace = new Pace(clock);
+        this.pace = new TurnStatistics(clock);
         this.silentHolder = null;
     }
 
     /** The stay of a caller whose own timeout has passed. */
-    PendingAcquire(PendingAcquire caller, SilentHolder silentHolder) {
+    PendingAcquire(PendingAcquire caller, SuspectedDeadHolder silentHolder) {
         this.spec = caller.spec;
         this.timing = caller.timing;
         this.holder = caller.holder;
@@ -102,7 +102,7 @@ final class PendingAcquire {
         this.calledAt = caller.calledAt;
         this.callSite = caller.callSite;
         this.timeout = silentHolder.longestStay().plusNanos(clock.nanoTime() - calledAt);
-        this.pace = new Pace(clock);
+        this.pace = new TurnStatistics(clock);
         this.silentHolder = silentHolder;
     }
 

@@ -66,7 +66,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
      * Half of the time that the caller expects to wait. A grant that has lasted for long will hardly end soon. So the caller notices its turn early where
      * turns are short, and a long wait costs few requests.
      */
-    private static Duration beforeTurn(Pace pace, int inFront, Duration pollInterval) {
+    private static Duration beforeTurn(TurnStatistics pace, int inFront, Duration pollInterval) {
         Duration ofQueue = Durations.min(
                 pace.waited(), pace.averageTurn().multipliedBy(inFront).dividedBy(2));
         Duration expected = Durations.max(pace.ageOfGrant(), ofQueue);
@@ -77,7 +77,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
      * If the holder dies, the first waiter must be the first to know, and a store without ages cannot tell it when the last heartbeat came. So it watches
      * the heartbeats, once the turn is slow.
      */
-    private static WaitPlan asFirst(LeaseRecord record, Pace pace, Duration longest) {
+    private static WaitPlan asFirst(LeaseRecord record, TurnStatistics pace, Duration longest) {
         if (pace.waited().compareTo(SLOW_TURN) < 0) {
             return new WaitPlan(Durations.min(SLOW_TURN, longest), List.of(), true);
         }
@@ -89,14 +89,14 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
     }
 
     /** A place at the end of a full queue may be lost, and nobody tells the caller. It notices that when its turn is overdue. */
-    private static WaitPlan inQueue(LeaseRecord record, int inFront, Pace pace, Duration longest) {
+    private static WaitPlan inQueue(LeaseRecord record, int inFront, TurnStatistics pace, Duration longest) {
         boolean mayLosePlace = LeaseRules.missedTurnsForPlace(record) > 0 && pace.missedTurns() >= TURNS_TO_MEASURE;
         Duration overdue = SLOW_TURN.plus(pace.averageTurn().multipliedBy(2L * inFront));
         return new WaitPlan(mayLosePlace ? Durations.min(longest, overdue) : longest, List.of(), true);
     }
 
     /** No mailbox notifies a caller without a place. It polls for one before the queue has had its turns, and watches the key where that is cheap. */
-    private static WaitPlan withoutPlace(LeaseRecord record, Pace pace, Duration longest) {
+    private static WaitPlan withoutPlace(LeaseRecord record, TurnStatistics pace, Duration longest) {
         int inFront = record.queue().size();
         Duration turn = Durations.max(pace.averageTurn(), pace.ageOfGrant());
         boolean follows = inFront == 0 || turn.compareTo(inFront < LONG_QUEUE ? SLOW_TURN : SLOW_TURN_OF_CROWD) >= 0;
@@ -107,7 +107,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
     }
 
     /** How long it will take until a caller has missed enough turns for a place in a full queue. Zero if the queue has room. */
-    private static Duration behindCrowd(LeaseRecord record, Pace pace) {
+    private static Duration behindCrowd(LeaseRecord record, TurnStatistics pace) {
         long needed = LeaseRules.missedTurnsForPlace(record);
         if (needed == 0) {
             return Duration.ZERO;

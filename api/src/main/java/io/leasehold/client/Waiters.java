@@ -130,7 +130,7 @@ final class Waiters {
                 || !(error instanceof LeaseHeldByOtherException held)) {
             return Optional.empty();
         }
-        return SilentHolder.of(held.record(), clock.wallTime(), caller.timing.publishedTtl())
+        return SuspectedDeadHolder.of(held.record(), clock.wallTime(), caller.timing.publishedTtl())
                 .map(holder -> new PendingAcquire(caller, holder));
     }
 

@@ -53,7 +53,7 @@ final class Assignments {
 
         /** One ttl from the moment when the partition began to go. */
         @Nullable
-        Wait revoked;
+        RetryBudget revoked;
 
         Assignment(int partition, Lease lease) {
             this.partition = partition;
@@ -136,7 +136,7 @@ final class Assignments {
             if (assignment.revoked != null) {
                 return;
             }
-            assignment.revoked = new Wait(client, spec.ttl());
+            assignment.revoked = new RetryBudget(client, spec.ttl());
             if (!assignment.hasStarted) {
                 return; // its start goes on to stop it
             }

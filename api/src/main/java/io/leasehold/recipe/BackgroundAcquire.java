@@ -16,19 +16,19 @@ final class BackgroundAcquire {
     private static final Duration ONE_TRY = Duration.ofSeconds(5);
 
     private final LeaseClient client;
-    private final Wait wait;
+    private final RetryBudget wait;
     private final SteppedAcquire call;
     private final CompletableFuture<Lease> result = new CompletableFuture<>();
     private volatile CompletableFuture<Void> pause = new CompletableFuture<>();
 
-    private BackgroundAcquire(LeaseClient client, Wait wait, SteppedAcquire call) {
+    private BackgroundAcquire(LeaseClient client, RetryBudget wait, SteppedAcquire call) {
         this.client = client;
         this.wait = wait;
         this.call = call;
     }
 
     /** Does not block. */
-    static CompletableFuture<Lease> start(LeaseClient client, Wait wait, SteppedAcquire call) {
+    static CompletableFuture<Lease> start(LeaseClient client, RetryBudget wait, SteppedAcquire call) {
         BackgroundAcquire acquire = new BackgroundAcquire(client, wait, call);
         CompletableFuture<Lease> unused = acquire.result.whenComplete((lease, error) -> acquire.pause.cancel(false));
         acquire.step();

@@ -3,7 +3,7 @@ package io.leasehold.recipe;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.recipe.Wait.Step;
+import io.leasehold.recipe.RetryBudget.Step;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;

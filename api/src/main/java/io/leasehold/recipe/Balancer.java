@@ -24,13 +24,13 @@ final class Balancer {
     private final Workers workers;
     private final Assignments assignments;
     private final Fitness fitness;
-    private final Slots slots;
+    private final SlotAllocator slots;
 
     /** A search that a round has not finished goes on in the next one, so a partition that always fails hides no other. */
     private @Nullable SlotSearch search;
 
     /** Since the share has grown or a partition was found: while others give partitions up, it pays to look often. */
-    private Optional<Wait> sinceProgress = Optional.empty();
+    private Optional<RetryBudget> sinceProgress = Optional.empty();
 
     private boolean hasSettled;
 
@@ -41,7 +41,7 @@ final class Balancer {
         this.workers = workers;
         this.assignments = assignments;
         this.fitness = new Fitness(client, keys.spec());
-        this.slots = new Slots(client, keys, Part.PARTITION);
+        this.slots = new SlotAllocator(client, keys, Part.PARTITION);
     }
 
     Duration period() {
@@ -80,12 +80,12 @@ final class Balancer {
     private Duration takeShare() throws InterruptedException {
         SlotSearch open = search != null ? search : newSearch();
         search = null;
-        Wait round = new Wait(client, period());
+        RetryBudget round = new RetryBudget(client, period());
         while (wantsMore() && !open.isDone() && !round.isOver()) {
             Optional<Lease> granted = open.take(round, 0, this::tryPartition);
             if (granted.isPresent()) {
                 noteProgress();
-                assignments.assign(Slots.numberOf(granted.get().key()), keys.begin(granted.get()));
+                assignments.assign(SlotAllocator.numberOf(granted.get().key()), keys.begin(granted.get()));
                 workers.keepSeat();
             }
         }
@@ -106,7 +106,7 @@ final class Balancer {
     }
 
     private void noteProgress() {
-        sinceProgress = Optional.of(new Wait(client, Duration.ZERO));
+        sinceProgress = Optional.of(new RetryBudget(client, Duration.ZERO));
     }
 
     /** Work that has ended by itself gets a pause. */

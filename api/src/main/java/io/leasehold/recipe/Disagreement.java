@@ -39,7 +39,7 @@ final class Disagreement {
      * @return one of them that may still be alive
      * @throws CountMismatchException if one has shown life since the last call
      */
-    Optional<LeaseRecord> doubt(List<LeaseRecord> others, Wait wait) throws InterruptedException {
+    Optional<LeaseRecord> doubt(List<LeaseRecord> others, RetryBudget wait) throws InterruptedException {
         for (LeaseRecord other : others) {
             if (sightings.showsLife(other)) {
                 throw mismatch(other);

@@ -24,8 +24,8 @@ final class Fitness {
     private final LeaseClient client;
     private final LeaseSpec spec;
     private int failures;
-    private Optional<Wait> sinceFailure = Optional.empty();
-    private Optional<Wait> rest = Optional.empty();
+    private Optional<RetryBudget> sinceFailure = Optional.empty();
+    private Optional<RetryBudget> rest = Optional.empty();
     private int limit = Integer.MAX_VALUE;
 
     /** The term that the spec named when it was refused. The rest lasts until it names another one. */
@@ -39,7 +39,7 @@ final class Fitness {
     /** For a round in which work has failed. The worker keeps the partitions that it still has. */
     void failed(int owned) {
         failures = sinceFailure.filter(wait -> !wait.isOver()).isPresent() ? failures + 1 : 1;
-        sinceFailure = Optional.of(new Wait(client, spec.ttl().multipliedBy(TTLS_BETWEEN_FAILURES)));
+        sinceFailure = Optional.of(new RetryBudget(client, spec.ttl().multipliedBy(TTLS_BETWEEN_FAILURES)));
         if (failures >= FAILURES || rest.isPresent()) {
             beginRest(owned, "its work keeps failing");
         }
@@ -57,14 +57,14 @@ final class Fitness {
         if (rest.isEmpty()) {
             LOG.warn("the worker of '{}' leaves its share to the others for now: {}", spec.key(), reason);
         }
-        rest = Optional.of(new Wait(client, spec.ttl().multipliedBy(TTLS_OF_A_REST)));
+        rest = Optional.of(new RetryBudget(client, spec.ttl().multipliedBy(TTLS_OF_A_REST)));
         limit = Math.min(limit, owned);
     }
 
     /** The most partitions that the worker takes now. Empty if it takes its whole share. */
     OptionalInt limit() {
         boolean isOver = oldTerm.map(term -> term != spec.term().getAsLong())
-                .orElseGet(() -> rest.filter(Wait::isOver).isPresent());
+                .orElseGet(() -> rest.filter(RetryBudget::isOver).isPresent());
         if (isOver) {
             rest = Optional.empty();
             oldTerm = Optional.empty();

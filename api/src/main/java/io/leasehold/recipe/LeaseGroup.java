@@ -36,19 +36,19 @@ import org.slf4j.LoggerFactory;
 public final class LeaseGroup {
 
     /** The most members at one time. */
-    public static final int MAX_MEMBERS = Seats.MOST;
+    public static final int MAX_MEMBERS = MemberSlots.MOST;
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseGroup.class);
     private static final int POLLS_PER_TTL = 5;
 
     private final LeaseClient client;
     private final DerivedKeys keys;
-    private final Seats seats;
+    private final MemberSlots seats;
 
     private LeaseGroup(LeaseClient client, LeaseSpec spec) {
         this.client = client;
         this.keys = new DerivedKeys(spec, Kind.GROUP);
-        this.seats = new Seats(client, keys);
+        this.seats = new MemberSlots(client, keys);
     }
 
     /**
@@ -74,7 +74,7 @@ public final class LeaseGroup {
      * @throws LeaseUnavailableException if the back end does not answer, or the group has {@value #MAX_MEMBERS} members
      */
     public Lease join(Map<String, String> attributes) throws InterruptedException {
-        Wait once = new Wait(client, Duration.ZERO);
+        RetryBudget once = new RetryBudget(client, Duration.ZERO);
         return once.retrying(() -> keys.begin(seats.take(attributes, once)));
     }
 
@@ -88,7 +88,7 @@ public final class LeaseGroup {
      * @throws LeaseException if a request fails; there is no partial answer
      */
     public List<LeaseRecord> members() throws InterruptedException {
-        return List.copyOf(seats.alive(seats.taken(new Wait(client, Duration.ZERO))));
+        return List.copyOf(seats.alive(seats.taken(new RetryBudget(client, Duration.ZERO))));
     }
 
     /**
@@ -99,7 +99,7 @@ public final class LeaseGroup {
      */
     public Watch watch(Consumer<List<LeaseRecord>> listener) {
         Poll poll = new Poll(listener);
-        new Rounds(client, poll::poll, () -> {}).start(Duration.ZERO);
+        new RepeatingTask(client, poll::poll, () -> {}).start(Duration.ZERO);
         return poll;
     }
 

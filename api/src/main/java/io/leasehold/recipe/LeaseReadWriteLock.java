@@ -147,13 +147,13 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
 
         @Override
         public void lock() {
-            Optional<Lease> unused = LeaseLock.uninterruptibly(() -> Optional.of(enter(Wait.FOREVER)));
+            Optional<Lease> unused = LeaseLock.uninterruptibly(() -> Optional.of(enter(RetryBudget.FOREVER)));
         }
 
         @Override
         public void lockInterruptibly() throws InterruptedException {
             requireNotInterrupted();
-            Lease unused = enter(Wait.FOREVER);
+            Lease unused = enter(RetryBudget.FOREVER);
         }
 
         @Override

@@ -76,11 +76,11 @@ public final class LeaseSet implements AutoCloseable {
                 throw new IllegalArgumentException("the key '" + sorted.get(i).key() + "' is in the set twice");
             }
         }
-        Wait wait = new Wait(client, timeout);
+        RetryBudget wait = new RetryBudget(client, timeout);
         return wait.retrying(() -> acquireInOrder(client, sorted, wait));
     }
 
-    private static LeaseSet acquireInOrder(LeaseClient client, List<LeaseSpec> specs, Wait wait)
+    private static LeaseSet acquireInOrder(LeaseClient client, List<LeaseSpec> specs, RetryBudget wait)
             throws InterruptedException {
         List<Lease> held = new ArrayList<>();
         try {
@@ -116,7 +116,8 @@ public final class LeaseSet implements AutoCloseable {
     }
 
     /** If one dead holder has them all, their ttls then pass together, also where the store tells no ages. */
-    private static void observe(LeaseClient client, List<LeaseSpec> later, Wait wait) throws InterruptedException {
+    private static void observe(LeaseClient client, List<LeaseSpec> later, RetryBudget wait)
+            throws InterruptedException {
         Map<Integer, LeaseRecord> unused =
                 new Pages(client, index -> later.get(index).key(), IntStream.range(0, later.size())).rest(wait);
     }

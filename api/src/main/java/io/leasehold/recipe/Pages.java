@@ -46,7 +46,7 @@ final class Pages {
         return numbers.hasNext();
     }
 
-    Map<Integer, LeaseRecord> next(Wait wait) throws InterruptedException {
+    Map<Integer, LeaseRecord> next(RetryBudget wait) throws InterruptedException {
         return next(wait, List.of());
     }
 
@@ -56,7 +56,7 @@ final class Pages {
      * @param again numbers to read with it a second time
      * @return a record for each number, also if its key was never used
      */
-    Map<Integer, LeaseRecord> next(Wait wait, Collection<Integer> again) throws InterruptedException {
+    Map<Integer, LeaseRecord> next(RetryBudget wait, Collection<Integer> again) throws InterruptedException {
         long most = Math.min(size, Math.max(SMALLEST, wait.fits(timePerKey) / 2));
         Map<Integer, String> keys = new LinkedHashMap<>();
         again.forEach(number -> keys.put(number, keyOf.apply(number)));
@@ -74,7 +74,7 @@ final class Pages {
     }
 
     /** Reads all that is left, unless the time is over after a batch. Then {@link #hasNext} is still true. */
-    Map<Integer, LeaseRecord> rest(Wait wait) throws InterruptedException {
+    Map<Integer, LeaseRecord> rest(RetryBudget wait) throws InterruptedException {
         Map<Integer, LeaseRecord> all = new LinkedHashMap<>();
         do {
             all.putAll(next(wait));

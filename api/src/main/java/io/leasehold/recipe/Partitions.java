@@ -48,7 +48,7 @@ public final class Partitions implements AutoCloseable {
     public static final int MAX_PARTITIONS = 4_096;
 
     /** The most workers of one name at one time. */
-    public static final int MAX_WORKERS = Seats.MOST;
+    public static final int MAX_WORKERS = MemberSlots.MOST;
 
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
@@ -58,7 +58,7 @@ public final class Partitions implements AutoCloseable {
     private final LeaseClient client;
     private final LeaseSpec spec;
     private final Assignments assignments;
-    private final Rounds rounds;
+    private final RepeatingTask rounds;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile boolean isClosing;
 
@@ -113,7 +113,7 @@ public final class Partitions implements AutoCloseable {
         DerivedKeys keys = new DerivedKeys(spec, Kind.PARTITIONS);
         this.client = client;
         this.spec = spec;
-        this.rounds = new Rounds(client, this::round, this::end);
+        this.rounds = new RepeatingTask(client, this::round, this::end);
         this.assignments = new Assignments(client, spec, work, rounds::hurry);
         this.workers = new Workers(client, keys, count);
         this.balancer = new Balancer(client, keys, count, workers, assignments);
@@ -149,7 +149,7 @@ public final class Partitions implements AutoCloseable {
 
     private Partitions join() throws InterruptedException {
         try {
-            Wait joining = new Wait(client, Duration.ZERO);
+            RetryBudget joining = new RetryBudget(client, Duration.ZERO);
             boolean unused = workers.update();
             workers.awaitAgreement(joining);
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {

@@ -37,9 +37,9 @@ final class PermitCall implements SteppedAcquire {
     private final LeaseClient client;
     private final DerivedKeys keys;
     private final PermitCount count;
-    private final Slots slots;
+    private final SlotAllocator slots;
     private final PermitLine line;
-    private final Wait wait;
+    private final RetryBudget wait;
     private final PermitCountCheck countCheck;
 
     /** The wait for the queue's key, or for the last permit that the call asks for. */
@@ -47,8 +47,8 @@ final class PermitCall implements SteppedAcquire {
 
     private boolean isLastTry;
     private @Nullable PermitWatches watches;
-    private @Nullable Wait untilScouting;
-    private Duration afterFailure = Wait.FIRST_PAUSE;
+    private @Nullable RetryBudget untilScouting;
+    private Duration afterFailure = RetryBudget.FIRST_PAUSE;
 
     /** Of the permits that were seen taken, the one whose lease should end first. */
     private Optional<LeaseRecord> firstToEnd = Optional.empty();
@@ -60,7 +60,7 @@ final class PermitCall implements SteppedAcquire {
     private volatile boolean isWoken;
     private volatile boolean isCalledUp;
 
-    PermitCall(DerivedKeys keys, PermitCount count, Slots slots, PermitLine line, Wait wait) {
+    PermitCall(DerivedKeys keys, PermitCount count, SlotAllocator slots, PermitLine line, RetryBudget wait) {
         this.client = slots.client;
         this.keys = keys;
         this.count = count;
@@ -82,7 +82,7 @@ final class PermitCall implements SteppedAcquire {
         } catch (RuntimeException e) {
             end();
             pause = wait.timerAfter(e, afterFailure);
-            afterFailure = Wait.pauseAfter(afterFailure);
+            afterFailure = RetryBudget.pauseAfter(afterFailure);
             return Optional.empty();
         }
     }
@@ -160,7 +160,7 @@ final class PermitCall implements SteppedAcquire {
     private Optional<Lease> tryLast() throws InterruptedException {
         int number = Optional.ofNullable(watches)
                 .flatMap(PermitWatches::nextFree)
-                .or(() -> firstToEnd.map(permit -> Slots.numberOf(permit.key())))
+                .or(() -> firstToEnd.map(permit -> SlotAllocator.numberOf(permit.key())))
                 .orElse(0);
         end();
         isLastTry = true;
@@ -220,11 +220,11 @@ final class PermitCall implements SteppedAcquire {
             }
         }
         if (count.own() == 1 || wait.left().isZero() || !line.isScout(this)) {
-            return rest(Wait.FOREVER);
+            return rest(RetryBudget.FOREVER);
         }
         if (untilScouting == null) {
             Duration longest = PermitWatches.longestPause(keys.spec().ttl());
-            untilScouting = new Wait(
+            untilScouting = new RetryBudget(
                     client,
                     Durations.min(
                             longest,
@@ -263,7 +263,7 @@ final class PermitCall implements SteppedAcquire {
         } else if (client.isClosed()) {
             throw new IllegalStateException("the client is closed");
         }
-        Duration doubt = countCheck.meet(search.held()).orElse(Wait.FOREVER);
+        Duration doubt = countCheck.meet(search.held()).orElse(RetryBudget.FOREVER);
         if (wait.left().isZero()) {
             return endSearch();
         }

@@ -26,14 +26,14 @@ final class PermitCountCheck {
     /** The attribute of a holder of the queue's key who waits for no permit. */
     static final String NOTING = "leasehold.noting";
 
-    private final Slots slots;
+    private final SlotAllocator slots;
     private final DerivedKeys keys;
     private final PermitCount count;
-    private final Wait wait;
+    private final RetryBudget wait;
     private final Disagreement disagreement;
     private boolean isInDoubt;
 
-    PermitCountCheck(Slots slots, DerivedKeys keys, PermitCount count, Wait wait) {
+    PermitCountCheck(SlotAllocator slots, DerivedKeys keys, PermitCount count, RetryBudget wait) {
         this.slots = slots;
         this.keys = keys;
         this.count = count;

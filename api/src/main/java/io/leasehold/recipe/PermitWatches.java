@@ -25,20 +25,20 @@ final class PermitWatches implements AutoCloseable {
     /** Where a try finds out that a holder's process is gone, that is worth more tries. */
     private static final Duration POLL_FOR_GONE_HOLDER = Duration.ofMillis(250);
 
-    private final Slots slots;
+    private final SlotAllocator slots;
     private final int count;
     private final Duration ttl;
     private final Runnable onFree;
-    private final Wait asFirst;
+    private final RetryBudget asFirst;
     private final List<Watch> watches = new ArrayList<>();
     private final NavigableSet<Integer> seenFree = new ConcurrentSkipListSet<>();
 
-    PermitWatches(Slots slots, int count, Duration ttl, Runnable onFree) {
+    PermitWatches(SlotAllocator slots, int count, Duration ttl, Runnable onFree) {
         this.slots = slots;
         this.count = count;
         this.ttl = ttl;
         this.onFree = onFree;
-        this.asFirst = new Wait(slots.client, Duration.ZERO);
+        this.asFirst = new RetryBudget(slots.client, Duration.ZERO);
     }
 
     static Duration longestPause(Duration ttl) {

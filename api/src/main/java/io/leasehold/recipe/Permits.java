@@ -40,10 +40,10 @@ public final class Permits {
     private final LeaseClient client;
     private final DerivedKeys keys;
     private final PermitCount count;
-    private final Slots slots;
+    private final SlotAllocator slots;
     private final PermitLine line;
 
-    private Permits(Slots slots, PermitLine line, LeaseSpec spec, PermitCount count) {
+    private Permits(SlotAllocator slots, PermitLine line, LeaseSpec spec, PermitCount count) {
         this.client = slots.client;
         this.keys = new DerivedKeys(
                 spec, Kind.PERMITS, count.larger() > PermitCountCheck.ALWAYS_READ ? Set.of(Part.QUEUE) : Set.of());
@@ -64,8 +64,8 @@ public final class Permits {
         return new Permits(slotsOf(client, spec), new PermitLine(), spec, same);
     }
 
-    private static Slots slotsOf(LeaseClient client, LeaseSpec spec) {
-        return new Slots(client, new DerivedKeys(spec, Kind.PERMITS), Part.PERMIT);
+    private static SlotAllocator slotsOf(LeaseClient client, LeaseSpec spec) {
+        return new SlotAllocator(client, new DerivedKeys(spec, Kind.PERMITS), Part.PERMIT);
     }
 
     /**
@@ -108,7 +108,7 @@ public final class Permits {
 
     /** {@link #acquire(Duration)} without a timeout. */
     public Lease acquire() throws InterruptedException {
-        return acquire(Wait.FOREVER);
+        return acquire(RetryBudget.FOREVER);
     }
 
     /**
@@ -120,7 +120,7 @@ public final class Permits {
      *     the timeout allows, and goes on if it is dead
      */
     public Lease acquire(Duration timeout) throws InterruptedException {
-        return call(new Wait(client, timeout)).await();
+        return call(new RetryBudget(client, timeout)).await();
     }
 
     /**
@@ -128,11 +128,11 @@ public final class Permits {
      * ends earlier, for example by {@code cancel}, the caller leaves the queue, and a permit that comes too late is released.
      */
     public CompletableFuture<Lease> acquireAsync(Duration timeout) {
-        Wait wait = new Wait(client, timeout);
+        RetryBudget wait = new RetryBudget(client, timeout);
         return BackgroundAcquire.start(client, wait, call(wait));
     }
 
-    private PermitCall call(Wait wait) {
+    private PermitCall call(RetryBudget wait) {
         return new PermitCall(keys, count, slots, line, wait);
     }
 
@@ -156,7 +156,7 @@ public final class Permits {
      */
     public int inUse() throws InterruptedException {
         Collection<LeaseRecord> all = new Pages(client, slots::key, IntStream.range(0, count.larger()))
-                .rest(new Wait(client, Duration.ZERO))
+                .rest(new RetryBudget(client, Duration.ZERO))
                 .values();
         return slots.alive(all.stream().filter(RecipeKey::isAtWork).toList()).size();
     }

@@ -37,11 +37,11 @@ import java.util.concurrent.locks.ReadWriteLock;
 public final class ReadWriteLeases {
 
     /** The most read leases at one time. Further readers wait. */
-    public static final int MAX_READERS = Seats.MOST;
+    public static final int MAX_READERS = MemberSlots.MOST;
 
     private final LeaseClient client;
     private final DerivedKeys keys;
-    private final Seats seats;
+    private final MemberSlots seats;
     private final LeaseReadWriteLock lock;
 
     /** Whether the last reader met a writer. Then the next one looks before it takes a seat in vain. */
@@ -50,7 +50,7 @@ public final class ReadWriteLeases {
     private ReadWriteLeases(LeaseClient client, LeaseSpec spec) {
         this.client = client;
         this.keys = new DerivedKeys(spec, Kind.READWRITE);
-        this.seats = new Seats(client, keys);
+        this.seats = new MemberSlots(client, keys);
         this.lock = new LeaseReadWriteLock(spec.key(), this::acquireRead, this::acquireWrite, this::readUnder);
     }
 
@@ -71,7 +71,7 @@ public final class ReadWriteLeases {
 
     /** {@link #acquireRead(Duration)} without a timeout. */
     public Lease acquireRead() throws InterruptedException {
-        return acquireRead(Wait.FOREVER);
+        return acquireRead(RetryBudget.FOREVER);
     }
 
     /**
@@ -82,7 +82,7 @@ public final class ReadWriteLeases {
      * @throws LeaseHeldByOtherException if a writer is still in front
      */
     public Lease acquireRead(Duration timeout) throws InterruptedException {
-        Wait wait = new Wait(client, timeout);
+        RetryBudget wait = new RetryBudget(client, timeout);
         return wait.retrying(() -> {
             Optional<Lease> atOnce = expectsWriter && hasWriter() ? Optional.empty() : readAtOnce(wait);
             expectsWriter = atOnce.isEmpty();
@@ -90,7 +90,7 @@ public final class ReadWriteLeases {
         });
     }
 
-    private Optional<Lease> readAtOnce(Wait wait) throws InterruptedException {
+    private Optional<Lease> readAtOnce(RetryBudget wait) throws InterruptedException {
         Lease seat = seats.take(Map.of(), wait);
         boolean isIn = false;
         try {
@@ -113,7 +113,7 @@ public final class ReadWriteLeases {
                 .isPresent();
     }
 
-    private Lease readInTurn(Wait wait) throws InterruptedException {
+    private Lease readInTurn(RetryBudget wait) throws InterruptedException {
         try (Lease turn = client.acquire(keys.waiting(keys.forPassing(Part.WRITER, 0, Map.of())), wait.left())) {
             return sitDuring(turn, wait);
         }
@@ -121,10 +121,10 @@ public final class ReadWriteLeases {
 
     /** A read lease for the holder of the write lease. It lasts beyond that one. */
     private Lease readUnder(Lease write, Duration timeout) throws InterruptedException {
-        return keys.begin(sitDuring(write, new Wait(client, timeout)));
+        return keys.begin(sitDuring(write, new RetryBudget(client, timeout)));
     }
 
-    private Lease sitDuring(Lease turn, Wait wait) throws InterruptedException {
+    private Lease sitDuring(Lease turn, RetryBudget wait) throws InterruptedException {
         Lease seat = seats.take(Map.of(), wait);
         try {
             turn.requireHeld(Duration.ZERO); // else a writer may have read the seats before this one was taken
@@ -137,7 +137,7 @@ public final class ReadWriteLeases {
 
     /** {@link #acquireWrite(Duration)} without a timeout. */
     public Lease acquireWrite() throws InterruptedException {
-        return acquireWrite(Wait.FOREVER);
+        return acquireWrite(RetryBudget.FOREVER);
     }
 
     /**
@@ -149,7 +149,7 @@ public final class ReadWriteLeases {
      * @throws LeaseHeldByOtherException if a writer or a reader is still in front
      */
     public Lease acquireWrite(Duration timeout) throws InterruptedException {
-        Wait wait = new Wait(client, timeout);
+        RetryBudget wait = new RetryBudget(client, timeout);
         return wait.retrying(() -> {
             Lease writer = client.acquire(keys.waiting(keys.forWork(Part.WRITER, 0, Map.of())), wait.left());
             try {
@@ -163,7 +163,7 @@ public final class ReadWriteLeases {
     }
 
     /** All seats are read first, so the ttls of dead readers pass together. */
-    private void awaitReaders(Wait wait) throws InterruptedException {
+    private void awaitReaders(RetryBudget wait) throws InterruptedException {
         List<LeaseRecord> readers = seats.taken(wait);
         int stride = 1;
         for (int untilRead = stride; !readers.isEmpty(); ) {

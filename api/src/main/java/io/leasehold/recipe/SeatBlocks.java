@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 final class SeatBlocks {
 
     static final int FIRST_SEATS = 4;
-    static final int LAST = of(Seats.MOST - 1);
+    static final int LAST = of(MemberSlots.MOST - 1);
 
     private static final String CLOSED_IN_TERM = "leasehold.closed";
 

@@ -29,11 +29,11 @@ final class SeatShrinker {
     private final LeaseClient client;
     private final DerivedKeys keys;
     private final SeatBlocks blocks;
-    private final Slots slots;
+    private final SlotAllocator slots;
     private boolean isRunning;
-    private Optional<Wait> pause = Optional.empty();
+    private Optional<RetryBudget> pause = Optional.empty();
 
-    SeatShrinker(LeaseClient client, DerivedKeys keys, SeatBlocks blocks, Slots slots) {
+    SeatShrinker(LeaseClient client, DerivedKeys keys, SeatBlocks blocks, SlotAllocator slots) {
         this.client = client;
         this.keys = keys;
         this.blocks = blocks;
@@ -55,18 +55,18 @@ final class SeatShrinker {
                 open.stream().filter(size -> isNeedless(size, taken)).toList();
         if (!needless.isEmpty() && begin()) {
             Run run = new Run(needless);
-            new Rounds(client, run::round, run::end).start(Duration.ZERO);
+            new RepeatingTask(client, run::round, run::end).start(Duration.ZERO);
         }
     }
 
     /** The blocks in front must have room to spare, and the burst must be a ttl ago: closing costs as much as filling. */
     private boolean isNeedless(LeaseRecord size, Collection<LeaseRecord> taken) {
-        int block = Slots.numberOf(size.key());
+        int block = SlotAllocator.numberOf(size.key());
         Duration age = Duration.between(
                 size.acquiredAt(), Instant.ofEpochMilli(client.clock().wallMillis()));
         return age.abs().compareTo(keys.spec().ttl()) >= 0
                 && taken.size() <= SeatBlocks.firstSeat(block) / 2
-                && taken.stream().noneMatch(seat -> SeatBlocks.of(Slots.numberOf(seat.key())) == block);
+                && taken.stream().noneMatch(seat -> SeatBlocks.of(SlotAllocator.numberOf(seat.key())) == block);
     }
 
     private synchronized boolean begin() {
@@ -79,7 +79,7 @@ final class SeatShrinker {
 
     private synchronized void rest() {
         isRunning = false;
-        pause = Optional.of(new Wait(client, keys.spec().ttl()));
+        pause = Optional.of(new RetryBudget(client, keys.spec().ttl()));
     }
 
     /** Only rounds use it, and there is one at a time. */
@@ -105,7 +105,8 @@ final class SeatShrinker {
                     return Optional.empty();
                 }
                 if (!advance(
-                        Slots.numberOf(sizes.getLast().key()), sizes.getLast().term())) {
+                        SlotAllocator.numberOf(sizes.getLast().key()),
+                        sizes.getLast().term())) {
                     sizes.removeLast();
                     unraised.clear();
                     isBlockRead = false;
@@ -131,7 +132,7 @@ final class SeatShrinker {
 
         private boolean findUnraised(int block, long term) throws InterruptedException {
             Map<Integer, LeaseRecord> seats =
-                    new Pages(client, slots::key, SeatBlocks.seats(block)).rest(new Wait(client, Duration.ZERO));
+                    new Pages(client, slots::key, SeatBlocks.seats(block)).rest(new RetryBudget(client, Duration.ZERO));
             seats.forEach((number, seat) -> {
                 if (seat.namesLease() || seat.term() < term) {
                     unraised.add(number);

@@ -24,7 +24,7 @@ final class SlotSearch {
     /** Others are faster, so what was read is stale: one read then costs less than further tries. */
     private static final int REFUSALS_BEFORE_A_READ = 2;
 
-    private final Slots slots;
+    private final SlotAllocator slots;
     private final Pages pages;
     private final IntUnaryOperator rank;
     private final NavigableSet<Integer> free = new TreeSet<>();
@@ -43,7 +43,7 @@ final class SlotSearch {
      * @param numbers in the order in which to read them
      * @param rank does not fall as the number grows. Of the free keys, a random one of the lowest rank is tried
      */
-    SlotSearch(Slots slots, IntStream numbers, int firstBatch, IntUnaryOperator rank) {
+    SlotSearch(SlotAllocator slots, IntStream numbers, int firstBatch, IntUnaryOperator rank) {
         this.slots = slots;
         this.rank = rank;
         this.pages = new Pages(
@@ -58,7 +58,7 @@ final class SlotSearch {
      *
      * @param spared so many of the free keys, those with the lowest numbers, are left for others
      */
-    Optional<Lease> take(Wait wait, int spared, Slots.Claim claim) throws InterruptedException {
+    Optional<Lease> take(RetryBudget wait, int spared, SlotAllocator.Claim claim) throws InterruptedException {
         while (!(hasTried && wait.isOver())) {
             boolean isStale = refusals >= REFUSALS_BEFORE_A_READ && free.size() > spared;
             Optional<Integer> next = isStale ? Optional.empty() : next(spared);
@@ -96,7 +96,7 @@ final class SlotSearch {
                 .map(Map.Entry::getKey);
     }
 
-    private Optional<Lease> tryOne(int number, Slots.Claim claim) throws InterruptedException {
+    private Optional<Lease> tryOne(int number, SlotAllocator.Claim claim) throws InterruptedException {
         hasTried = true;
         free.remove(number);
         suspects.remove(number);
@@ -116,7 +116,7 @@ final class SlotSearch {
         return one.holder().equals(other.holder()) && !other.expiresAt().isBefore(one.expiresAt());
     }
 
-    private void read(Wait wait, List<Integer> again) throws InterruptedException {
+    private void read(RetryBudget wait, List<Integer> again) throws InterruptedException {
         pages.next(wait, again).forEach((number, record) -> {
             if (!record.namesLease()) {
                 free.add(number);

@@ -10,7 +10,7 @@ interface SteppedAcquire {
     /** Empty if there is a {@link #pause} before the next step. A lease or an exception ends the call. */
     Optional<Lease> step() throws InterruptedException;
 
-    /** Completes when the next step is due. It is a {@link Wait#timer}. */
+    /** Completes when the next step is due. It is a {@link RetryBudget#timer}. */
     CompletableFuture<Void> pause();
 
     /** Ends the call before its time, and gives up all that it has. May be repeated. It may block for a request. */
@@ -24,7 +24,7 @@ interface SteppedAcquire {
                 if (lease.isPresent()) {
                     return lease.get();
                 }
-                Wait.await(pause());
+                RetryBudget.await(pause());
             }
         } finally {
             end();

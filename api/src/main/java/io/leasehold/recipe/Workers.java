@@ -31,7 +31,7 @@ final class Workers {
 
     private final LeaseClient client;
     private final DerivedKeys keys;
-    private final Seats seats;
+    private final MemberSlots seats;
     private final int count;
     private final Sightings predecessors;
 
@@ -56,7 +56,7 @@ final class Workers {
     Workers(LeaseClient client, DerivedKeys keys, int count) {
         this.client = client;
         this.keys = keys;
-        this.seats = new Seats(client, keys);
+        this.seats = new MemberSlots(client, keys);
         this.count = count;
         this.predecessors = new Sightings(client.clock());
         this.disagreement = new Disagreement(client, keys, count);
@@ -181,7 +181,7 @@ final class Workers {
      * @param joining began before the first {@link #update}
      * @throws CountMismatchException if it is alive
      */
-    void awaitAgreement(Wait joining) throws InterruptedException {
+    void awaitAgreement(RetryBudget joining) throws InterruptedException {
         while (doubtful.isPresent()) {
             LeaseRecord other = doubtful.get();
             Duration waited = joining.passed();
@@ -191,7 +191,7 @@ final class Workers {
             } else if (waited.isZero() || waited.multipliedBy(2).compareTo(other.ttl()) >= 0) {
                 return;
             }
-            Wait.await(joining.timer(Disagreement.pauseFor(other)));
+            RetryBudget.await(joining.timer(Disagreement.pauseFor(other)));
             boolean unused = update();
         }
     }
@@ -204,8 +204,8 @@ final class Workers {
         return seats.taken(oneTry());
     }
 
-    private Wait oneTry() {
-        return new Wait(client, Duration.ZERO);
+    private RetryBudget oneTry() {
+        return new RetryBudget(client, Duration.ZERO);
     }
 
     /** Says that this worker does not hang. */

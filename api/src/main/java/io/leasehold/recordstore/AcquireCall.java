@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Grants, takes over, repeats an answer, refuses or joins the queue (rules 2.1, 2.3, 3.1 to 3.4, 4.1 to 4.3, 5.4, 10.5, 10.6). */
-final class AcquireCall extends Call<AcquireResult> {
+final class AcquireCall extends CasLoop<AcquireResult> {
 
     /** After so many refused writes, an attempt waits without a place for now. Its writes would only get in the way of others. */
     private static final int MOST_JOINS = 6;

@@ -18,7 +18,7 @@ import java.util.Optional;
 final class FirstGrant {
 
     private final Protocol protocol;
-    private final Call<?> call;
+    private final CasLoop<?> call;
 
     /**
      * What the record of the cleanup demands. It holds until the call learns another state of its key.
@@ -31,7 +31,7 @@ final class FirstGrant {
     }
 
     /** The call sends the requests, within its timeout. */
-    FirstGrant(Protocol protocol, Call<?> call) {
+    FirstGrant(Protocol protocol, CasLoop<?> call) {
         this.protocol = protocol;
         this.call = call;
     }

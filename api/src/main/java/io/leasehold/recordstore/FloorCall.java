@@ -14,7 +14,7 @@ import java.util.Optional;
  * Makes sure that keys may be forgotten: the record of the cleanup gets at least their generation, so that they begin above it if they are used again.
  * Answers that record. A cleanup that holds it meanwhile keeps its lease, because it sends no heartbeats and releases by its lease id.
  */
-final class FloorCall extends Call<LeaseRecord> {
+final class FloorCall extends CasLoop<LeaseRecord> {
 
     private final List<FencingToken> keys;
     private final long raisedTo;

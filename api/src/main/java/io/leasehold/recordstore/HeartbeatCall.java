@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Extends a lease of this process (rules 4.4, 5.5, 6.1). */
-final class HeartbeatCall extends Call<HeartbeatResult> {
+final class HeartbeatCall extends CasLoop<HeartbeatResult> {
 
     private final Heartbeat beat;
     private final LeaseGuard guard;

@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * The calls of one provider. {@link Call} tells how each becomes reads and writes of records. {@link LeaseRules} decides what happens to a record, and
+ * The calls of one provider. {@link CasLoop} tells how each becomes reads and writes of records. {@link LeaseRules} decides what happens to a record, and
  * {@link ExpiryTracker} knows how long a lease still lasts. Thread-safe.
  */
 final class Protocol {
@@ -153,7 +153,7 @@ final class Protocol {
 
     /** Reads the record and changes nothing (rule 1.4). The answer counts as an observation, so a later contender waits less. */
     Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
-        return new Call<Optional<LeaseRecord>>(this, "inspect", LeaseSpec.requireKey(key), timeout) {
+        return new CasLoop<Optional<LeaseRecord>>(this, "inspect", LeaseSpec.requireKey(key), timeout) {
             @Override
             Transition<Optional<LeaseRecord>> decide(Found found) {
                 LeaseRecord record = found.record();
@@ -174,7 +174,7 @@ final class Protocol {
     /** Takes away the lease that it finds first, and no later one. The answer is empty if nobody held the key. */
     Optional<LeaseRecord> revoke(String key, RevokeOrder order, Duration timeout) throws InterruptedException {
         Instant now = wallTime();
-        return new Call<Optional<LeaseRecord>>(this, "revoke", LeaseSpec.requireKey(key), timeout) {
+        return new CasLoop<Optional<LeaseRecord>>(this, "revoke", LeaseSpec.requireKey(key), timeout) {
             private Optional<LeaseId> sentFor = Optional.empty();
 
             @Override
@@ -219,7 +219,7 @@ final class Protocol {
      */
     LeaseRecord publishTerm(String key, long term, Map<String, String> ifNew, Duration timeout)
             throws InterruptedException {
-        LeaseRecord published = new Call<LeaseRecord>(this, "publishTerm", LeaseSpec.requireKey(key), timeout) {
+        LeaseRecord published = new CasLoop<LeaseRecord>(this, "publishTerm", LeaseSpec.requireKey(key), timeout) {
             @Override
             Transition<LeaseRecord> decide(Found found) {
                 LeaseRecord record = found.version().equals(Version.ABSENT)

@@ -10,7 +10,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
-import io.leasehold.recordstore.Follower.Interest;
+import io.leasehold.recordstore.NotificationFilter.Interest;
 import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
@@ -195,7 +195,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
 
     private Watch follow(String key, Interest interest, Runnable hint) {
         requireOpen();
-        Follower follower = new Follower(key, interest, hint, protocol);
+        NotificationFilter follower = new NotificationFilter(key, interest, hint, protocol);
         try {
             return interest == Interest.TURN ? store.watchMailbox(key, follower) : store.watch(key, follower);
         } catch (RuntimeException e) {

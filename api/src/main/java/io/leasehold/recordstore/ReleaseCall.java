@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Frees the key, or grants it to the first waiter. If the lease id does not hold it, a delayed acquire with that id is refused from now on (rules 7.1, 7.2, 10.6). */
-final class ReleaseCall extends Call<ReleaseResult> {
+final class ReleaseCall extends CasLoop<ReleaseResult> {
 
     /** A waiter that has joined within this part of its ttl has shown that it is alive, as a new holder does. */
     private static final int RECENT_PART_OF_TTL = 100;

@@ -97,7 +97,7 @@ class PermitsInBackgroundTest {
     void slowRequestsUseFewThreadsAndTheOthersKeepTheirTimeouts() throws Exception {
         CountDownLatch answered = new CountDownLatch(1);
         AtomicInteger begun = new AtomicInteger();
-        Wait.Step<Integer> request = () -> {
+        RetryBudget.Step<Integer> request = () -> {
             int number = begun.incrementAndGet();
             answered.await();
             return number;

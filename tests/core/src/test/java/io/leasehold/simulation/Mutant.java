@@ -10,7 +10,7 @@ enum Mutant {
             "spi/QueueRules.java", "return NEWCOMER_BYTES + doublings * PLACE_BYTES;", "return QUEUE_BYTES;"),
     EVERY_CALLER_GETS_A_PLACE("spi/QueueRules.java", "|| !staysForTurn(record, request.patience(), remaining)", ""),
     NO_POLL_AT_THE_TIMEOUT("client/WaitQueue.java", "isNotified = plan.isNotified();", ""),
-    NOBODY_WAITS_OUT_A_DEAD_HOLDER("client/SilentHolder.java", "if (isPlausible ||", "if (true ||"),
+    NOBODY_WAITS_OUT_A_DEAD_HOLDER("client/SuspectedDeadHolder.java", "if (isPlausible ||", "if (true ||"),
     LOST_LEASE_FREED_AT_ONCE(
             "client/HeldLeases.java",
             "(reason == LossReason.FENCED || isNeverReleased) && lease.timing.lockDelay().isZero()",
@@ -48,7 +48,9 @@ enum Mutant {
     PLACE_KEPT_AFTER_GIVING_UP("spi/LeaseRules.java", "without(request.leaseId(), record.queue())", "record.queue()"),
     SUCCESSOR_IGNORED("spi/LeaseRules.java", "return isPromised ?", "return false ?"),
     FAILOVER_IGNORED(
-            "recordstore/Call.java", "protocol.wallTime(), life.leastGeneration(record))", "protocol.wallTime(), 1)"),
+            "recordstore/CasLoop.java",
+            "protocol.wallTime(), life.leastGeneration(record))",
+            "protocol.wallTime(), 1)"),
     CRASH_RESTARTS_NO_OBSERVATION("recordstore/ExpiryTracker.java", "store.life(key).name()", "store.life(key).id()"),
     FIRST_GRANT_IGNORES_THE_CLEANUP("recordstore/FirstGrant.java", "cleanup.generation() + 1,", "1,"),
     FIRST_GRANT_COMPARES_NO_CLEANUP("recordstore/FirstGrant.java", "compared.map(Known::version)", "Optional.empty()"),

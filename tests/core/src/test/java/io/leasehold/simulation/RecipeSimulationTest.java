@@ -84,7 +84,7 @@ class RecipeSimulationTest {
                 "if (block == 0) { return; }",
                 "if (true) { return; }"),
         SIZE_CAN_BE_FORGOTTEN(
-                Recipe.GROUP, Check.UNNOTICED, "Seats", "seat.token().term());", "seat.token().term() - 1);"),
+                Recipe.GROUP, Check.UNNOTICED, "MemberSlots", "seat.token().term());", "seat.token().term() - 1);"),
         BLOCK_CLOSED_WITHOUT_RAISING_ITS_SEATS(
                 Recipe.GROUP,
                 Check.UNNOTICED,

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Repeats a round of work on the threads of a client, one at a time, and holds no thread in between. Thread-safe. */
-final class Rounds {
+final class RepeatingTask {
 
     private final LeaseClient client;
     private final Supplier<Optional<Duration>> round;
@@ -23,7 +23,7 @@ final class Rounds {
      * @param round may block, and returns the pause until the next one; nothing if it was the last
      * @param end runs once: after the last round, after one that threw, or when the client closes
      */
-    Rounds(LeaseClient client, Supplier<Optional<Duration>> round, Runnable end) {
+    RepeatingTask(LeaseClient client, Supplier<Optional<Duration>> round, Runnable end) {
         this.client = client;
         this.round = round;
         this.end = end;

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  * The numbered keys of one part of a recipe, and what this process knows of them. It asks for none that another thread here holds or is asking for.
  * Thread-safe.
  */
-final class Slots {
+final class SlotAllocator {
 
     final LeaseClient client;
     final Sightings sightings;
@@ -45,7 +45,7 @@ final class Slots {
         Optional<Lease> tryAcquire(int number) throws InterruptedException;
     }
 
-    Slots(LeaseClient client, DerivedKeys keys, Part part) {
+    SlotAllocator(LeaseClient client, DerivedKeys keys, Part part) {
         this.client = client;
         this.keys = keys;
         this.part = part;

@@ -4,7 +4,7 @@ import io.leasehold.LeaseRecord;
 import java.time.Duration;
 
 /** How fast a key changes hands, as far as one caller has seen while it waits. Thread-safe. */
-final class Pace {
+final class TurnStatistics {
 
     /** So much patience for each place in the queue is always enough. It limits how often waiters write while one lease lasts. */
     private static final long SLOWEST_TURN_NANOS = Duration.ofMillis(250).toNanos();
@@ -16,7 +16,7 @@ final class Pace {
     private long grantSeenNanos;
     private Duration lastWait = Duration.ZERO;
 
-    Pace(ValidityClock clock) {
+    TurnStatistics(ValidityClock clock) {
         this.clock = clock;
     }
 

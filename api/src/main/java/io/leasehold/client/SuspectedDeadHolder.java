@@ -12,12 +12,12 @@ import java.util.Optional;
  *
  * @param longestStay long enough for that proof
  */
-record SilentHolder(LeaseRecord seen, Duration longestStay) {
+record SuspectedDeadHolder(LeaseRecord seen, Duration longestStay) {
 
     private static final Duration SLACK = Duration.ofSeconds(2);
 
     /** Empty if the holder seems to be alive. An end that is too far ahead only shows that the clocks disagree, so it is no sign of life. */
-    static Optional<SilentHolder> of(LeaseRecord record, Instant now, Duration ownTtl) {
+    static Optional<SuspectedDeadHolder> of(LeaseRecord record, Instant now, Duration ownTtl) {
         boolean isPlausible = record.expiresAt().isAfter(now)
                 && record.expiresAt()
                         .isBefore(now.plus(record.ttl().multipliedBy(2)).plus(SLACK));
@@ -27,7 +27,7 @@ record SilentHolder(LeaseRecord seen, Duration longestStay) {
         // the reservation for an operator's successor may follow the lease, or the server may restart once
         Duration proof =
                 LeaseRules.isMinimumHold(record) ? ownTtl : record.ttl().multipliedBy(2);
-        return Optional.of(new SilentHolder(record, proof.plus(SLACK)));
+        return Optional.of(new SuspectedDeadHolder(record, proof.plus(SLACK)));
     }
 
     /** Whether there has been a heartbeat or a grant since. */

@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
  * longer, and it costs no request (rule 9.3). The record is remembered, so that a key which became free is taken with one write.
  * Nothing is granted here: every write compares the version.
  */
-final class Follower implements Changes {
+final class NotificationFilter implements Changes {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Follower.class);
+    private static final Logger LOG = LoggerFactory.getLogger(NotificationFilter.class);
 
     /** Which changes are told. */
     enum Interest {
@@ -34,7 +34,7 @@ final class Follower implements Changes {
     private final Protocol protocol;
     private Optional<LeaseRecord> last = Optional.empty();
 
-    Follower(String key, Interest interest, Runnable hint, Protocol protocol) {
+    NotificationFilter(String key, Interest interest, Runnable hint, Protocol protocol) {
         this.key = key;
         this.interest = interest;
         this.hint = hint;

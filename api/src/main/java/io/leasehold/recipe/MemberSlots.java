@@ -18,28 +18,28 @@ import java.util.stream.Stream;
  * Numbered keys, each held by one participant, which others can find without a listing. Whoever reads the seats of the open {@link SeatBlocks} finds
  * everybody who sat during the whole call. Thread-safe.
  */
-final class Seats {
+final class MemberSlots {
 
     static final int MOST = 1_024;
 
     private final LeaseClient client;
     private final DerivedKeys keys;
-    private final Slots slots;
+    private final SlotAllocator slots;
     private final SeatBlocks blocks;
     private final SeatShrinker shrinker;
 
     /** When it is over, the next seat is sought from the front. Else a process would return to its seat of the last burst for ever. */
-    private volatile Wait habit;
+    private volatile RetryBudget habit;
 
     private volatile boolean hasGrown;
 
-    Seats(LeaseClient client, DerivedKeys keys) {
+    MemberSlots(LeaseClient client, DerivedKeys keys) {
         this.client = client;
         this.keys = keys;
-        this.slots = new Slots(client, keys, Part.SEAT);
+        this.slots = new SlotAllocator(client, keys, Part.SEAT);
         this.blocks = new SeatBlocks(client, keys);
         this.shrinker = new SeatShrinker(client, keys, blocks, slots);
-        this.habit = new Wait(client, keys.spec().ttl());
+        this.habit = new RetryBudget(client, keys.spec().ttl());
     }
 
     /**
@@ -47,9 +47,9 @@ final class Seats {
      *
      * @throws LeaseUnavailableException also if all seats are taken, or the time is over
      */
-    Lease take(Map<String, String> attributes, Wait wait) throws InterruptedException {
+    Lease take(Map<String, String> attributes, RetryBudget wait) throws InterruptedException {
         if (habit.isOver()) {
-            habit = new Wait(client, keys.spec().ttl());
+            habit = new RetryBudget(client, keys.spec().ttl());
             slots.forgetFrom(SeatBlocks.FIRST_SEATS);
         }
         Optional<Lease> taken = slots.takeLast(claim(attributes));
@@ -67,18 +67,20 @@ final class Seats {
 
     /** Takes back the seat that this process had before its restart, if the store grants it. */
     Optional<Lease> reclaim(LeaseRecord former, Map<String, String> attributes) throws InterruptedException {
-        Optional<Lease> taken = slots.take(Slots.numberOf(former.key()), claim(attributes));
+        Optional<Lease> taken = slots.take(SlotAllocator.numberOf(former.key()), claim(attributes));
         return taken.isPresent() ? Optional.of(publish(taken.get())) : taken;
     }
 
-    private Slots.Claim claim(Map<String, String> attributes) {
+    private SlotAllocator.Claim claim(Map<String, String> attributes) {
         return number ->
                 client.tryAcquire(keys.forWork(Part.SEAT, number, attributes).latestTerm());
     }
 
     private Lease publish(Lease seat) throws InterruptedException {
         try {
-            blocks.open(SeatBlocks.of(Slots.numberOf(seat.key())), seat.token().term());
+            blocks.open(
+                    SeatBlocks.of(SlotAllocator.numberOf(seat.key())),
+                    seat.token().term());
             return seat;
         } catch (InterruptedException | RuntimeException e) {
             seat.close();
@@ -87,7 +89,7 @@ final class Seats {
     }
 
     /** The records of all seats on which somebody works, or did until it died. */
-    List<LeaseRecord> taken(Wait wait) throws InterruptedException {
+    List<LeaseRecord> taken(RetryBudget wait) throws InterruptedException {
         return held(wait).stream().filter(RecipeKey::isAtWork).toList();
     }
 
@@ -96,7 +98,7 @@ final class Seats {
      *
      * @throws LeaseUnavailableException also if the time is over
      */
-    List<LeaseRecord> held(Wait wait) throws InterruptedException {
+    List<LeaseRecord> held(RetryBudget wait) throws InterruptedException {
         int lastRead = hasGrown ? SeatBlocks.LAST : 1;
         List<String> front = SeatBlocks.seats(0).mapToObj(slots::key).toList();
         Map<String, LeaseRecord> found = new HashMap<>(client.inspectAll(
@@ -111,7 +113,9 @@ final class Seats {
                 .toList();
         List<LeaseRecord> seats = new ArrayList<>(recordsOf(front, found).toList());
         Pages back = new Pages(
-                client, slots::key, open.stream().flatMapToInt(size -> SeatBlocks.seats(Slots.numberOf(size.key()))));
+                client,
+                slots::key,
+                open.stream().flatMapToInt(size -> SeatBlocks.seats(SlotAllocator.numberOf(size.key()))));
         if (back.hasNext()) {
             seats.addAll(back.rest(wait).values());
         }
@@ -134,11 +138,12 @@ final class Seats {
     }
 
     /** Reads the seats again, and returns the records that still name the same leases. Those for which no time is left count as unchanged. */
-    List<LeaseRecord> stillTaken(List<LeaseRecord> seats, Wait wait) throws InterruptedException {
-        Map<Integer, LeaseRecord> now =
-                new Pages(client, slots::key, seats.stream().mapToInt(seat -> Slots.numberOf(seat.key()))).rest(wait);
+    List<LeaseRecord> stillTaken(List<LeaseRecord> seats, RetryBudget wait) throws InterruptedException {
+        Map<Integer, LeaseRecord> now = new Pages(
+                        client, slots::key, seats.stream().mapToInt(seat -> SlotAllocator.numberOf(seat.key())))
+                .rest(wait);
         return seats.stream()
-                .filter(seat -> now.getOrDefault(Slots.numberOf(seat.key()), seat)
+                .filter(seat -> now.getOrDefault(SlotAllocator.numberOf(seat.key()), seat)
                         .leaseId()
                         .equals(seat.leaseId()))
                 .toList();
@@ -151,6 +156,6 @@ final class Seats {
 
     /** The spec with which to wait until the holder of a seat is gone. */
     LeaseSpec passing(LeaseRecord seat) {
-        return slots.passing(Slots.numberOf(seat.key()));
+        return slots.passing(SlotAllocator.numberOf(seat.key()));
     }
 }

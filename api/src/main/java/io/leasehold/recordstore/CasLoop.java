@@ -31,7 +31,7 @@ import java.util.Optional;
  *
  * <p>The first grant of a key needs more, see {@link FirstGrant}.
  */
-abstract class Call<R> {
+abstract class CasLoop<R> {
 
     /** Each refusal means that another writer was faster. A full queue can join and leave within so many. Then the call gives way. */
     private static final int MAX_REFUSALS = 80;
@@ -48,7 +48,7 @@ abstract class Call<R> {
     private long leastGeneration = 1;
     private FirstGrant.Limits limits = FirstGrant.Limits.NONE;
     private Optional<Known> last = Optional.empty();
-    private Optional<Doubt> doubt = Optional.empty();
+    private Optional<UnacknowledgedWrite> doubt = Optional.empty();
     private int refusals;
     private boolean isRead;
 
@@ -56,7 +56,7 @@ abstract class Call<R> {
     private boolean isRefused;
 
     /** A write without an answer. */
-    private record Doubt(Version expected, Exception cause) {}
+    private record UnacknowledgedWrite(Version expected, Exception cause) {}
 
     /**
      * What a decision is made on.
@@ -64,20 +64,20 @@ abstract class Call<R> {
      * @param age of the record; zero if the store has not told it
      * @param keeper the session that keeps somebody else's lease, as it was read after the record
      */
-    record Found(LeaseRecord record, Version version, Duration age, Optional<Keeper> keeper) {
+    record Found(LeaseRecord record, Version version, Duration age, Optional<SessionSnapshot> keeper) {
 
         Found(LeaseRecord record, Version version) {
             this(record, version, Duration.ZERO, Optional.empty());
         }
 
         Optional<Session> session() {
-            return keeper.map(Keeper::session);
+            return keeper.map(SessionSnapshot::session);
         }
     }
 
-    record Keeper(Session session, Version version) {}
+    record SessionSnapshot(Session session, Version version) {}
 
-    Call(Protocol protocol, String name, String key, Duration timeout) {
+    CasLoop(Protocol protocol, String name, String key, Duration timeout) {
         this.store = protocol.store;
         this.protocol = protocol;
         this.clock = protocol.clock;
@@ -205,10 +205,10 @@ abstract class Call<R> {
         LeaseRecord record = answer.map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(key));
         learn(record, version);
         answer.ifPresent(expiry::saw);
-        Optional<Keeper> keeper = Optional.empty();
+        Optional<SessionSnapshot> keeper = Optional.empty();
         if (needsSession(record)) {
             Optional<Stored> session = read(Session.keyOf(record));
-            keeper = Optional.of(new Keeper(
+            keeper = Optional.of(new SessionSnapshot(
                     expiry.sawSession(record, session),
                     session.map(Stored::version).orElse(Version.ABSENT)));
         }
@@ -267,7 +267,8 @@ abstract class Call<R> {
             if (e instanceof LeaseException known && !(e instanceof LeaseOutcomeUnknownException)) {
                 throw unlessInDoubt(known);
             }
-            doubt = Optional.of(new Doubt(before.version(), e)); // the record tells whether it was applied
+            doubt = Optional.of(
+                    new UnacknowledgedWrite(before.version(), e)); // the record tells whether it was applied
             return Optional.of(read());
         }
         if (answer.version().isEmpty()) {
@@ -286,7 +287,7 @@ abstract class Call<R> {
     }
 
     /** Lets the holder's next heartbeat fail, so that it reads the record. False if the session has changed meanwhile. */
-    private boolean warn(Keeper keeper, LeaseRecord lease) throws InterruptedException {
+    private boolean warn(SessionSnapshot keeper, LeaseRecord lease) throws InterruptedException {
         Session session = keeper.session();
         if (session.isOver()) {
             return true;
@@ -337,7 +338,7 @@ abstract class Call<R> {
     }
 
     final LeaseOutcomeUnknownException outcomeUnknown(String why) {
-        return doubt.map(Doubt::cause)
+        return doubt.map(UnacknowledgedWrite::cause)
                 .map(cause -> new LeaseOutcomeUnknownException(
                         what() + ": a write got no answer (" + cause + "); " + why, cause))
                 .orElseGet(() -> new LeaseOutcomeUnknownException(

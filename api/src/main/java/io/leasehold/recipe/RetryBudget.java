@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /** The one timeout of a call that takes several steps, on the client's clock. */
-final class Wait {
+final class RetryBudget {
 
     static final Duration FOREVER = Duration.ofDays(36_500);
 
@@ -26,7 +26,7 @@ final class Wait {
         T run() throws InterruptedException;
     }
 
-    Wait(LeaseClient client, Duration timeout) {
+    RetryBudget(LeaseClient client, Duration timeout) {
         if (timeout.isNegative()) {
             throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; the least is zero");
         }
