@@ -770,6 +770,7 @@
             <failOnError>true</failOnError>
             <failOnWarnings>true</failOnWarnings>
             <show>protected</show>
+            <excludePackageNames>io.leasehold.internal</excludePackageNames>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <!-- By class path: not every library we use would do as a module. -->
@@ -1110,6 +1111,7 @@
                 <excludes>
                   <!-- The implementation of LeaseClient. -->
                   <exclude>io.leasehold.client</exclude>
+                  <exclude>io.leasehold.internal</exclude>
                 </excludes>
                 <!-- What is not published, and generated code. -->
                 <excludeModules>

@@ -1,4 +1,5 @@
 /** Takes leases. An application also needs a module with a provider, such as {@code io.leasehold.redis}. */
+@SuppressWarnings("module") // the providers are compiled later
 module io.leasehold {
     requires static transitive org.jspecify;
     requires transitive java.sql;
@@ -7,6 +8,11 @@ module io.leasehold {
 
     exports io.leasehold;
     exports io.leasehold.fencing;
+    exports io.leasehold.internal to
+            io.leasehold.dynamodb,
+            io.leasehold.kubernetes,
+            io.leasehold.raft,
+            io.leasehold.s3;
     exports io.leasehold.recipe;
     exports io.leasehold.recordstore;
     exports io.leasehold.spi;

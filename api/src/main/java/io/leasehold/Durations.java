@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.internal.Internal;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
@@ -9,6 +10,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Reads and compares lengths of time, and writes them for people: {@code 10 ms}, {@code 8 s}, {@code 1 h 30 min}. */
+@Internal
 public final class Durations {
 
     private static final Pattern PART = Pattern.compile("(\\d{1,100}(?:\\.\\d{1,9})?)(ns|us|ms|min|s|m|h|d)");

@@ -1,8 +1,10 @@
 package io.leasehold;
 
+import io.leasehold.internal.Internal;
 import java.util.regex.Pattern;
 
 /** Replaces passwords and private keys by {@code ***} in what is about to be shown or logged. */
+@Internal
 public final class Secrets {
 
     /** Also the end of a longer name, such as {@code sslpassword} or {@code trustStorePassword}. */

@@ -6,7 +6,9 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import io.leasehold.spi.WriteLeaseProvider.Join;
@@ -82,7 +84,7 @@ final class WaitQueue {
     private LeaseScheduler.Timer timer = () -> {};
 
     // only a try writes these, and there is one at a time
-    private Duration pause = FIRST_PAUSE;
+    private final Backoff inOutage = Backoff.withoutJitter(FIRST_PAUSE, ProviderTraits.LARGEST_TTL);
     private @Nullable LeaseRecord lastMet;
     private volatile boolean isNotified = true;
     private volatile @Nullable PendingAcquire lastRefused;
@@ -252,7 +254,7 @@ final class WaitQueue {
     private Rest ask(PendingAcquire first) throws InterruptedException {
         tellLastMet(first);
         HeldLease lease = acquirer.tryInQueue(first);
-        pause = FIRST_PAUSE;
+        inOutage.reset();
         forgetOutage();
         if (lease == null) {
             return heldByOther(first);
@@ -330,9 +332,7 @@ final class WaitQueue {
         first.noAnswer(why);
         lastOutageAt = clock.nanoTime();
         lastRefused = first;
-        Duration longest = first.timing.longestPause();
-        Duration now = Durations.min(pause, longest);
-        pause = Durations.min(pause.multipliedBy(2), longest);
+        Duration now = inOutage.nextAtMost(first.timing.longestPause());
         return new Rest(now, now);
     }
 

@@ -8,6 +8,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recipe.RecipeKey.Part;
+import io.leasehold.spi.Backoff;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
@@ -48,7 +49,7 @@ final class PermitCall implements SteppedAcquire {
     private boolean isLastTry;
     private @Nullable PermitWatches watches;
     private @Nullable RetryBudget untilScouting;
-    private Duration afterFailure = RetryBudget.FIRST_PAUSE;
+    private final Backoff afterFailure = RetryBudget.newBackoff();
 
     /** Of the permits that were seen taken, the one whose lease should end first. */
     private Optional<LeaseRecord> firstToEnd = Optional.empty();
@@ -81,8 +82,7 @@ final class PermitCall implements SteppedAcquire {
             return permit.map(keys::begin);
         } catch (RuntimeException e) {
             end();
-            pause = wait.timerAfter(e, afterFailure);
-            afterFailure = RetryBudget.pauseAfter(afterFailure);
+            pause = wait.timerAfter(e, afterFailure.next());
             return Optional.empty();
         }
     }

@@ -5,6 +5,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -14,7 +15,7 @@ final class RetryBudget {
 
     static final Duration FOREVER = Duration.ofDays(36_500);
 
-    static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
     private final LeaseClient client;
@@ -62,17 +63,18 @@ final class RetryBudget {
 
     /** Repeats a step until the time is over while the back end does not answer, or while leases are lost before the application has them. */
     <T> T retrying(Step<T> step) throws InterruptedException {
-        for (Duration pause = FIRST_PAUSE; ; pause = pauseAfter(pause)) {
+        Backoff backoff = newBackoff();
+        while (true) {
             try {
                 return step.run();
             } catch (RuntimeException e) {
-                await(timerAfter(e, pause));
+                await(timerAfter(e, backoff.next()));
             }
         }
     }
 
-    static Duration pauseAfter(Duration pause) {
-        return Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
+    static Backoff newBackoff() {
+        return Backoff.withoutJitter(FIRST_PAUSE, LONGEST_PAUSE);
     }
 
     /** Completes when a step that has failed is to be repeated. Throws what the caller gets if it is not. */

@@ -186,7 +186,7 @@ abstract class CasLoop<R> {
     final Optional<Stored> read(String anyKey) throws InterruptedException {
         Duration left = timeLeft();
         try {
-            return store.read(anyKey, left);
+            return protocol.harmless.send(left, timeout -> store.read(anyKey, timeout));
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
@@ -230,10 +230,11 @@ abstract class CasLoop<R> {
     }
 
     /** Writes what grants nothing and ends nothing, whether it is applied or not. */
-    final Written writeHarmless(Version expected, LeaseRecord record, String aim) throws InterruptedException {
+    private Written writeHarmless(Version expected, LeaseRecord record, String aim) throws InterruptedException {
         Duration left = timeLeft();
         try {
-            return store.compareAndSet(record.key(), expected, record, left);
+            return protocol.harmless.send(
+                    left, timeout -> store.compareAndSet(record.key(), expected, record, timeout));
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
@@ -315,7 +316,7 @@ abstract class CasLoop<R> {
         return instead;
     }
 
-    private Duration timeLeft() {
+    final Duration timeLeft() {
         Duration left = deadline.left();
         if (left.isZero()) {
             throw unlessInDoubt(deadline.timedOut(what()));

@@ -165,7 +165,9 @@ final class Cleanup {
         }
         protocol.records.forget(key);
         String failure = "the record of '" + key + "' could not be deleted";
-        if (RecordScan.answerOf(failure, () -> protocol.store.delete(key, stored.version(), left))) {
+        if (RecordScan.answerOf(
+                failure,
+                () -> protocol.harmless.send(left, timeout -> protocol.store.delete(key, stored.version(), timeout)))) {
             forgotten++;
         }
     }

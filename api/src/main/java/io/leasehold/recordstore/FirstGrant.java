@@ -1,10 +1,10 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.LeaseAdmin;
-import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Version;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -86,10 +86,14 @@ final class FirstGrant {
         LeaseRecord empty =
                 cleanup.record().toBuilder().attributes(Cleanup.UNLISTED).build();
         Optional<Version> created;
-        try {
-            created = call.writeHarmless(Version.ABSENT, empty, "create the record of the cleanup")
+        Duration left = call.timeLeft();
+        try { // once, because a client without the right needs its time for the other way
+            created = protocol.store
+                    .compareAndSet(LeaseAdmin.CLEANUP, Version.ABSENT, empty, left)
                     .version();
-        } catch (LeaseException e) {
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception e) {
             return Optional.empty(); // if the store is away, the next request tells
         }
         created.ifPresent(version -> protocol.records.learn(empty, version));

@@ -327,7 +327,7 @@ final class OwnSession implements SharedHeartbeat {
             if (!isOnOwnServer(key)) {
                 end();
             }
-            if (!life.equals(Life.ENDLESS) && !store.hasOneLife()) {
+            if (!life.equals(Life.ENDLESS) && !all.hasOneServer.getAsBoolean()) {
                 dropAll(member -> !isOnOwnServer(member.key()));
             }
             forgetExpired(now);

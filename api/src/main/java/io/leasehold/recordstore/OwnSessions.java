@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * Finds a {@link Session} of this process for each lease. A lease gets a slot with a heartbeat of its own, so short leases never see a session. From
@@ -42,6 +43,7 @@ final class OwnSessions {
     private final RecordStore store;
     private final LeaseClock clock;
     private final OwnAttempts attempts;
+    final BooleanSupplier hasOneServer;
     private final double checksPerSecond;
     private final Map<Group, List<OwnSession>> sessions = new HashMap<>();
 
@@ -63,11 +65,13 @@ final class OwnSessions {
         }
     }
 
-    OwnSessions(RecordStore store, LeaseClock clock, OwnAttempts attempts, double checksPerSecond) {
-        this.store = store;
-        this.clock = clock;
+    @SuppressWarnings("deprecation") // stores may still answer by the former method
+    OwnSessions(RecordStoreProvider.Builder settings, OwnAttempts attempts) {
+        this.store = settings.store;
+        this.clock = settings.context.clock();
+        this.hasOneServer = () -> settings.hasOneServer || store.hasOneLife();
         this.attempts = attempts;
-        this.checksPerSecond = checksPerSecond;
+        this.checksPerSecond = settings.checksPerSecond;
         this.savedAtNanos = clock.nanoTime();
     }
 

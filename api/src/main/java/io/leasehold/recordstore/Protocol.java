@@ -46,6 +46,7 @@ final class Protocol {
     final OwnAttempts attempts;
     final RecordCache records;
     final ExpiryTracker expiry;
+    final HarmlessRequests harmless;
     final OwnSessions sessions;
     final ShortLivedKeys shortLived;
 
@@ -64,7 +65,8 @@ final class Protocol {
         this.attempts = new OwnAttempts(settings);
         this.records = new RecordCache(settings, attempts);
         this.expiry = new ExpiryTracker(settings);
-        this.sessions = new OwnSessions(store, clock, attempts, settings.checksPerSecond);
+        this.harmless = new HarmlessRequests(settings.mayRepeat);
+        this.sessions = new OwnSessions(settings, attempts);
         this.createsFirst = settings.createsFirst;
         this.mayHaveForgotten = settings.traits.capabilities().contains(Capability.FORGETS_KEYS)
                 || settings.traits.withdrawn().containsKey(Capability.FORGETS_KEYS);

@@ -69,11 +69,36 @@ final class RecordScan {
             String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless, Page action)
             throws InterruptedException {
         String failure = "the keys of '" + prefix + "' could not be listed";
-        try (Stream<String> all = answerOf(failure, () -> store.scanKeys(prefix, timeouts, nameless))) {
-            Iterator<String> keys = answerOf(failure, all::iterator);
+        try (Listing listing = answerOf(
+                failure,
+                () -> protocol.harmless.send(
+                        timeouts.get(), left -> Listing.of(store.scanKeys(prefix, timeouts, nameless))))) {
+            Iterator<String> keys = listing.keys();
+            if (!listing.firstPage().isEmpty()) {
+                action.of(listing.firstPage());
+            }
             while (answerOf(failure, keys::hasNext)) {
                 action.of(answerOf(failure, () -> nextPage(keys)));
             }
+        }
+    }
+
+    /** A listing can begin again until its first page is used. Later, only the store knows where to go on. */
+    private record Listing(Stream<String> all, Iterator<String> keys, List<String> firstPage) implements AutoCloseable {
+
+        static Listing of(Stream<String> all) {
+            try {
+                Iterator<String> keys = all.iterator();
+                return new Listing(all, keys, nextPage(keys));
+            } catch (RuntimeException e) {
+                all.close();
+                throw e;
+            }
+        }
+
+        @Override
+        public void close() {
+            all.close();
         }
     }
 
@@ -128,9 +153,10 @@ final class RecordScan {
     List<Row> read(List<String> keys, Deadline deadline, Consumer<InvalidLeaseRecordException> unreadable)
             throws InterruptedException {
         List<Stored> found = new ArrayList<>();
-        for (CompletableFuture<Optional<Stored>> answer : ask(keys, deadline).values()) {
+        for (Map.Entry<String, CompletableFuture<Optional<Stored>>> answer :
+                ask(keys, deadline).entrySet()) {
             try {
-                await(answer, deadline).ifPresent(found::add);
+                await(answer.getKey(), answer.getValue(), deadline).ifPresent(found::add);
             } catch (InvalidLeaseRecordException e) {
                 unreadable.accept(e);
             }
@@ -161,7 +187,7 @@ final class RecordScan {
             LeaseRecord lease, CompletableFuture<Optional<Stored>> answer, Deadline deadline)
             throws InterruptedException {
         try {
-            return Optional.of(protocol.expiry.sawSession(lease, await(answer, deadline)));
+            return Optional.of(protocol.expiry.sawSession(lease, await(Session.keyOf(lease), answer, deadline)));
         } catch (InvalidLeaseRecordException e) {
             return Optional.empty();
         }
@@ -188,13 +214,15 @@ final class RecordScan {
         return answers;
     }
 
-    private static <T> T await(CompletableFuture<T> answer, Deadline deadline) throws InterruptedException {
+    private Optional<Stored> await(String key, CompletableFuture<Optional<Stored>> answer, Deadline deadline)
+            throws InterruptedException {
         try {
             return answer.get(deadline.left().toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof LeaseException known
-                    ? known
-                    : new LeaseUnavailableException("a record could not be read: " + e.getCause(), e);
+            Exception failure = e.getCause() instanceof Exception cause ? cause : e;
+            return answerOf(
+                    "a record could not be read",
+                    () -> protocol.harmless.repeat(failure, deadline.left(), left -> store.read(key, left)));
         } catch (TimeoutException e) {
             throw new LeaseUnavailableException(
                     "the records were not read within " + Durations.text(deadline.timeout()), e);

@@ -26,7 +26,7 @@ import java.util.stream.StreamSupport;
  *
  * <p>Every method may throw anything. After a failed read, surely nothing changed. After a failed write, nobody knows whether it was
  * applied, unless the store throws {@link io.leasehold.LeaseUnavailableException}: then it was not. Switch off the driver's own
- * retries of writes.
+ * retries of writes. The provider repeats what is harmless, see {@link StoreFeatures.Builder#repeatAfter}.
  *
  * <p>A store of bytes writes records with {@code RecordCodec} of the module {@code leasehold-record-store}.
  */
@@ -106,7 +106,7 @@ public interface RecordStore extends AutoCloseable {
     }
 
     /**
-     * A life of the back end. It ends when another server takes over, or when the server restarts: the next one may have missed the
+     * A server epoch, which this API calls a life of the back end. It ends when another server takes over, or when the server restarts: the next one may have missed the
      * last grants. Grants name their life in the record. So the next life can tell which generations it must leave out.
      *
      * @param id differs between any two lives; empty if the back end does not tell
@@ -227,6 +227,15 @@ public interface RecordStore extends AutoCloseable {
         default void wrote(Callable<Stored> now) {
             mayHaveChanged();
         }
+    }
+
+    /**
+     * Tells what this store has, now that it is connected. The default changes nothing. Called once, before the first request of a lease. Does not block.
+     *
+     * @param declared what the factory's stores have at best
+     */
+    default StoreFeatures features(StoreFeatures declared) {
+        return declared;
     }
 
     /**
@@ -366,7 +375,10 @@ public interface RecordStore extends AutoCloseable {
     /**
      * Tells whether one server writes all records, so that {@link #life} is the same for all keys. Then a client that holds many leases need not ask for
      * each of them before each heartbeat.
+     *
+     * @deprecated use {@link StoreFeatures.Builder#oneServer}
      */
+    @Deprecated
     default boolean hasOneLife() {
         return false;
     }

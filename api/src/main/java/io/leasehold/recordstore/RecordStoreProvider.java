@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 
 /**
  * A complete provider over any {@link RecordStore}. A contender takes somebody else's lease only when it knows that the
@@ -256,11 +257,23 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         int rememberedKeys = REMEMBERED_KEYS;
         double checksPerSecond = Double.POSITIVE_INFINITY;
         boolean createsFirst;
+        boolean hasOneServer;
         String incarnation = "";
+        Predicate<Exception> mayRepeat = error -> false;
 
         private Builder(RecordStore store, ProviderContext context) {
             this.store = store;
             this.context = context;
+        }
+
+        /**
+         * Sets all that the features say, in place of what was set before. Without this call, the provider repeats no request that has failed.
+         *
+         * @param features of the live back end
+         */
+        public Builder features(StoreFeatures features) {
+            features.applyTo(this);
+            return this;
         }
 
         /**
@@ -319,11 +332,15 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
          * @throws IllegalArgumentException if it is negative
          */
         public Builder maxChecksPerSecond(int checksPerSecond) {
+            this.checksPerSecond = requireChecks(checksPerSecond);
+            return this;
+        }
+
+        static int requireChecks(int checksPerSecond) {
             if (checksPerSecond < 0) {
                 throw new IllegalArgumentException("checks per second are " + checksPerSecond + "; the minimum is 0");
             }
-            this.checksPerSecond = checksPerSecond;
-            return this;
+            return checksPerSecond;
         }
 
         /**

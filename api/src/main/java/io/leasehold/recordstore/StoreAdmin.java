@@ -115,7 +115,8 @@ final class StoreAdmin implements LeaseAdmin {
     @Override
     public Optional<Instant> serverTime(Duration timeout) throws InterruptedException {
         requireOpen.run();
-        return RecordScan.answerOf("the clock of the store could not be read", () -> store.time(timeout));
+        return RecordScan.answerOf(
+                "the clock of the store could not be read", () -> protocol.harmless.send(timeout, store::time));
     }
 
     @Override

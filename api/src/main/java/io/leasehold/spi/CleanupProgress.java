@@ -2,6 +2,7 @@ package io.leasehold.spi;
 
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.Internal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -13,6 +14,7 @@ import java.util.OptionalLong;
  * The attributes of the lease {@link io.leasehold.LeaseAdmin#CLEANUP}. They tell whether a cleanup of all keys is under way, and when one was finished.
  * So one client of many cleans up each day. Without them, each does. One more tells whether a record with a raised term was ever deleted.
  */
+@Internal
 public final class CleanupProgress {
 
     private static final Duration LONGEST_PAGE = Duration.ofMinutes(10);

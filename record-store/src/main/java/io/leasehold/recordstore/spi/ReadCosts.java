@@ -1,7 +1,10 @@
 package io.leasehold.recordstore.spi;
 
+import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.recordstore.StoreFeatures;
 import java.time.Duration;
+import java.util.function.UnaryOperator;
 
 /** The settings of a store whose reads cost money. */
 public final class ReadCosts {
@@ -19,4 +22,11 @@ public final class ReadCosts {
             "The most reads a second with which a client checks that the records of its leases are still there.");
 
     private ReadCosts() {}
+
+    /** {@return what adds the values of both settings to the features of a store} */
+    public static UnaryOperator<StoreFeatures.Builder> of(ProviderSettings settings) {
+        Duration pollInterval = settings.get(POLL_INTERVAL);
+        int checksPerSecond = settings.get(MAX_CHECKS_PER_SECOND);
+        return features -> features.pollInterval(pollInterval).maxChecksPerSecond(checksPerSecond);
+    }
 }

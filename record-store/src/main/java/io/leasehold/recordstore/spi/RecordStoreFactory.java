@@ -7,95 +7,133 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.ProviderTraits;
-import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
- * Makes a provider of a {@link RecordStore}. A subclass says how to connect. It is public, has a public constructor without
- * parameters, and its name stands in the file {@code META-INF/services/io.leasehold.spi.WriteLeaseProviderFactory}. Then
+ * Makes a provider of a {@link RecordStore}. A subclass implements {@link #connect(ProviderSettings, ProviderContext)}. It is public, has a public
+ * constructor without parameters, and its name stands in the file {@code META-INF/services/io.leasehold.spi.WriteLeaseProviderFactory}. Then
  * {@code LeaseClient.open("scheme://host")} finds it.
  */
 public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
 
-    private static final Duration SMALLEST_TTL = Duration.ofMillis(500);
-    private static final int LOOKS_PER_TTL = 4;
-    private static final WaitBound UNTIL_NEXT_LOOK = new WaitBound(Duration.ofSeconds(1), 1.25 / LOOKS_PER_TTL);
-
     private final String scheme;
-    private final ProviderTraits traits;
+    private final StoreFeatures declared;
+
+    /** Connects a store that is set up in code, for example over the application's own driver. */
+    @FunctionalInterface
+    public interface Connector {
+        /**
+         * Does what {@link RecordStoreFactory#connect(ProviderSettings, ProviderContext)} does for a URI.
+         *
+         * @throws Exception if the server cannot be reached or used
+         */
+        RecordStore connect(ProviderContext context) throws Exception;
+    }
 
     /**
      * Describes the provider.
      *
      * @param scheme begins the URIs that this factory serves, such as {@code nats}; in lower case
-     * @param capabilities what the server keeps. With {@link Capability#PUSH_WATCH}, the store has to implement
-     *     {@link RecordStore#watch}; without it, waiters read the record at least four times per ttl
+     * @param declared what the stores have at best. Each can change that in {@link RecordStore#features}
      */
-    protected RecordStoreFactory(String scheme, Capability... capabilities) {
+    protected RecordStoreFactory(String scheme, StoreFeatures declared) {
         this.scheme = scheme;
-        ProviderTraits told = ProviderTraits.of(SMALLEST_TTL, capabilities);
-        this.traits = told.capabilities().contains(Capability.PUSH_WATCH)
-                ? told
-                : told.withWaiting(UNTIL_NEXT_LOOK, UNTIL_NEXT_LOOK, LOOKS_PER_TTL);
+        this.declared = declared;
     }
 
     /**
-     * Connects to the server. Called once per client. If it fails, it leaves nothing open.
+     * Describes a provider whose only features are its capabilities.
+     *
+     * @param scheme begins the URIs that this factory serves, such as {@code nats}; in lower case
+     * @param capabilities see {@link StoreFeatures.Builder#capabilities}
+     */
+    protected RecordStoreFactory(String scheme, Capability... capabilities) {
+        this(scheme, StoreFeatures.builder().capabilities(capabilities).build());
+    }
+
+    /** {@return the setting {@code connect-timeout}, which every store over a server should have} */
+    public static Setting<Duration> connectTimeout(Duration defaultValue) {
+        return Setting.duration(
+                "connect-timeout", defaultValue, "How long opening waits for a server that can be used.");
+    }
+
+    /**
+     * Connects to the server. Called once per client. If it fails, it leaves nothing open. The default calls {@link #connect(ProviderSettings)}.
      *
      * @param settings hosts, path and the values of {@link #settings()}, which are checked already
+     * @param context has the clock. The store may keep it, and report there on any thread that its server has lost or regained a capability
      * @throws Exception if the server cannot be reached or used; the client reports it as {@link LeaseUnavailableException}, unless it
      *     is a {@link LeaseException} or an {@link IllegalArgumentException}
      */
-    public abstract RecordStore connect(ProviderSettings settings) throws Exception;
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) throws Exception {
+        return connect(settings);
+    }
+
+    /**
+     * Connects a store that needs no context. A subclass implements this method or the other one. The default calls the other one, with the machine's
+     * clock.
+     *
+     * @throws Exception see {@link #connect(ProviderSettings, ProviderContext)}
+     */
+    public RecordStore connect(ProviderSettings settings) throws Exception {
+        Class<?> implementer = getClass()
+                .getMethod("connect", ProviderSettings.class, ProviderContext.class)
+                .getDeclaringClass();
+        if (implementer == RecordStoreFactory.class) {
+            throw new IllegalArgumentException(getClass().getName() + " does not implement connect(settings, context)");
+        }
+        return connect(settings, ProviderContext.system());
+    }
 
     @Override
     public final WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
         settings.requireOnly(settings());
-        RecordStore store = connected(settings);
+        return around(() -> provider(settings, own -> connect(settings, own), context));
+    }
+
+    /**
+     * Opens a provider as {@link #create} does, over a store that is set up in code. A {@link io.leasehold.spi.ProviderBuilder} calls this.
+     *
+     * @return a provider that the caller closes
+     */
+    public final WriteLeaseProvider open(Connector connector, ProviderContext context) {
+        return around(() -> provider(ProviderSettings.of(scheme).build(), connector, context));
+    }
+
+    /** Runs the opening, and may wrap its result. A factory whose driver leaves thread locals calls {@link ContainerThreads#clean} here. */
+    protected WriteLeaseProvider around(Supplier<WriteLeaseProvider> opening) {
+        return opening.get();
+    }
+
+    private WriteLeaseProvider provider(ProviderSettings settings, Connector connector, ProviderContext context) {
+        StoreContext reports = new StoreContext(context);
+        RecordStore store = connected(settings, connector, reports);
         try {
+            StoreFeatures features = store.features(declared);
             RecordStoreProvider.Builder builder =
-                    RecordStoreProvider.over(store, context).traits(traits);
-            configure(builder, traits, store, settings);
+                    RecordStoreProvider.over(store, context).features(features);
+            configure(builder, features.traits(), store, settings);
             RecordStoreProvider provider = builder.build();
+            reports.reportTo(provider);
             opened(provider, store);
             return provider;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             store.close();
             throw e;
         }
     }
 
-    /**
-     * Changes the provider before it is built; by default in no way. For example, {@code builder.traits(declared.withdraw(capability, reason))} says
-     * that the store lacks the right to watch or to delete.
-     *
-     * @param declared what the constructor has declared
-     * @param store what {@link #connect} has returned
-     */
-    protected void configure(
-            RecordStoreProvider.Builder builder,
-            ProviderTraits declared,
-            RecordStore store,
-            ProviderSettings settings) {}
-
-    /**
-     * Is told of the provider before anybody uses it. A store whose rights can change keeps it, to call {@link RecordStoreProvider#withdraw} and
-     * {@link RecordStoreProvider#restore}, now or later. The default does nothing.
-     *
-     * @param store what {@link #connect} has returned
-     */
-    protected void opened(RecordStoreProvider provider, RecordStore store) {}
-
-    private RecordStore connected(ProviderSettings settings) {
+    private static RecordStore connected(ProviderSettings settings, Connector connector, ProviderContext context) {
         try {
-            return connect(settings);
+            return connector.connect(context);
         } catch (LeaseException | IllegalArgumentException e) {
             throw e;
         } catch (Exception e) {
@@ -105,6 +143,29 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
             throw new LeaseUnavailableException("cannot connect to " + settings + ": " + e, e);
         }
     }
+
+    /**
+     * Changes the provider before it is built; by default in no way.
+     *
+     * @param declared what the features say
+     * @param store what {@code connect} has returned
+     * @deprecated implement {@link RecordStore#features}
+     */
+    @Deprecated
+    protected void configure(
+            RecordStoreProvider.Builder builder,
+            ProviderTraits declared,
+            RecordStore store,
+            ProviderSettings settings) {}
+
+    /**
+     * Is told of the provider before anybody uses it. The default does nothing.
+     *
+     * @param store what {@code connect} has returned
+     * @deprecated report capabilities to the context of {@link #connect(ProviderSettings, ProviderContext)}
+     */
+    @Deprecated
+    protected void opened(RecordStoreProvider provider, RecordStore store) {}
 
     @Override
     public final String scheme() {
@@ -124,8 +185,6 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
 
     @Override
     public final Set<Capability> capabilities() {
-        Set<Capability> all = new TreeSet<>(traits.capabilities());
-        all.add(Capability.CLOCK_FREE_EXPIRY); // which every provider over a store has
-        return all;
+        return declared.traits().capabilities();
     }
 }

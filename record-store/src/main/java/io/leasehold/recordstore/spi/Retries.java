@@ -1,11 +1,9 @@
 package io.leasehold.recordstore.spi;
 
-import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -14,12 +12,6 @@ import java.util.function.Predicate;
  * <p>A store may repeat a read, and a write that the server has surely not applied. It never repeats a write of a record whose outcome is unknown.
  */
 public final class Retries {
-
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(25);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
-
-    /** No try begins in this last part of the timeout: it would time out, which hides the server's reason and leaves a write in doubt. */
-    private static final int LAST_PART = 10;
 
     private Retries() {}
 
@@ -43,19 +35,12 @@ public final class Retries {
     public static <A> A within(Duration timeout, Predicate<RuntimeException> mayRepeat, Request<A> request)
             throws InterruptedException {
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
-        Duration reserve = deadline.timeout().dividedBy(LAST_PART);
-        Duration left = deadline.timeout();
-        for (Duration most = FIRST_PAUSE; ; most = Durations.min(most.multipliedBy(2), LONGEST_PAUSE)) {
+        Backoff backoff = Backoff.ofRequest();
+        for (Duration left = deadline.timeout(); ; left = deadline.left()) {
             try {
                 return request.within(left);
             } catch (RuntimeException e) {
-                long pause = ThreadLocalRandom.current().nextLong(most.toNanos() / 2, most.toNanos());
-                if (!mayRepeat.test(e) || deadline.left().minus(reserve).toNanos() < pause) {
-                    throw e;
-                }
-                TimeUnit.NANOSECONDS.sleep(pause);
-                left = deadline.left();
-                if (left.isZero()) {
+                if (!mayRepeat.test(e) || !backoff.sleepWithin(deadline)) {
                     throw e;
                 }
             }

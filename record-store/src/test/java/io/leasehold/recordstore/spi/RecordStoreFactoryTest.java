@@ -12,11 +12,14 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.testing.ManualClock;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class RecordStoreFactoryTest {
@@ -73,5 +76,65 @@ class RecordStoreFactoryTest {
         assertThat(polling.wakeUpBound().at(ttl))
                 .isGreaterThan(notified.wakeUpBound().at(ttl))
                 .isGreaterThan(ttl.dividedBy(polling.requestsPerTtlWaiting()));
+    }
+
+    @Test
+    void aStoreReportsCapabilitiesToItsContextWhileItOpensAndLater() {
+        AtomicReference<ProviderContext> kept = new AtomicReference<>();
+        RecordStoreFactory factory =
+                new RecordStoreFactory("test", Capability.SURVIVES_RESTART, Capability.SURVIVES_FAILOVER) {
+                    @Override
+                    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
+                        context.withdrawn(Capability.SURVIVES_FAILOVER, "no replica");
+                        kept.set(context);
+                        return store;
+                    }
+                };
+        try (WriteLeaseProvider provider = factory.create(ProviderSettings.parse("test:"), ProviderContext.system())) {
+            assertThat(provider.traits().withdrawn())
+                    .containsExactly(Map.entry(Capability.SURVIVES_FAILOVER, "no replica"));
+
+            kept.get().restored(Capability.SURVIVES_FAILOVER);
+            kept.get().withdrawn(Capability.SURVIVES_RESTART, "no log");
+            assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_RESTART);
+            assertThat(factory.capabilities()).containsAll(provider.traits().capabilities());
+        }
+    }
+
+    @Test
+    void aFactoryWithoutConnectSaysSo() {
+        RecordStoreFactory factory = new RecordStoreFactory("test") {};
+        assertThatThrownBy(() -> factory.create(ProviderSettings.parse("test:"), ProviderContext.system()))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("does not implement connect");
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // they must keep working
+    void theFormerHooksStillChangeTheProvider() {
+        RecordStoreFactory factory = new RecordStoreFactory("test", Capability.SURVIVES_RESTART) {
+            @Override
+            public RecordStore connect(ProviderSettings settings) {
+                return store;
+            }
+
+            @Override
+            protected void configure(
+                    RecordStoreProvider.Builder builder,
+                    ProviderTraits declared,
+                    RecordStore connected,
+                    ProviderSettings settings) {
+                builder.traits(declared.withPollInterval(Duration.ofMillis(7)));
+            }
+
+            @Override
+            protected void opened(RecordStoreProvider provider, RecordStore connected) {
+                provider.withdraw(Capability.SURVIVES_RESTART, "no log");
+            }
+        };
+        try (WriteLeaseProvider provider = factory.create(ProviderSettings.parse("test:"), ProviderContext.system())) {
+            assertThat(provider.traits().pollInterval()).hasMillis(7);
+            assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_RESTART);
+        }
     }
 }

@@ -178,6 +178,7 @@ final class Connection implements RecordStore {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // earlier builds know only this method
     public boolean hasOneLife() {
         return true;
     }

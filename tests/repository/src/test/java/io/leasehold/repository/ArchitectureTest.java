@@ -29,6 +29,7 @@ import org.junit.jupiter.api.TestFactory;
 class ArchitectureTest {
 
     private static final String ROOT = "io.leasehold";
+    private static final String INTERNAL = "io.leasehold.internal";
     private static final String SPI = "io.leasehold.spi";
     private static final String CLIENT = "io.leasehold.client";
     private static final String RECIPE = "io.leasehold.recipe";
@@ -58,23 +59,24 @@ class ArchitectureTest {
     private static final Map<String, List<String>> ARROWS = new LinkedHashMap<>();
 
     static {
-        ARROWS.put(ROOT, List.of());
-        ARROWS.put(SPI, List.of(ROOT));
+        ARROWS.put(INTERNAL, List.of());
+        ARROWS.put(ROOT, List.of(INTERNAL));
+        ARROWS.put(SPI, List.of(INTERNAL, ROOT));
         ARROWS.put(CLIENT, List.of(ROOT, SPI));
         ARROWS.put(RECIPE, List.of(ROOT, SPI, CLIENT));
         ARROWS.put(FENCING, List.of(ROOT));
         ARROWS.put(TESTING, List.of(ROOT, SPI, CLIENT, RECORD_STORE));
         ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
-        ARROWS.put(RECORD_STORE, List.of(ROOT, SPI));
+        ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));
         ARROWS.put(LOCAL, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(ETCD, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(ZOOKEEPER, List.of(ROOT, SPI, RECORD_STORE));
-        ARROWS.put(DYNAMODB, List.of(ROOT, SPI, RECORD_STORE));
+        ARROWS.put(DYNAMODB, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
         ARROWS.put(REDIS, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(JDBC, List.of(ROOT, SPI, RECORD_STORE));
-        ARROWS.put(S3, List.of(ROOT, SPI, RECORD_STORE));
-        ARROWS.put(KUBERNETES, List.of(ROOT, SPI, RECORD_STORE));
-        ARROWS.put(RAFT, List.of(ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
+        ARROWS.put(S3, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
+        ARROWS.put(KUBERNETES, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
+        ARROWS.put(RAFT, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
         ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE));
         ARROWS.put(

@@ -1,0 +1,78 @@
+package io.leasehold.recordstore.spi;
+
+import io.leasehold.Durations;
+import io.leasehold.spi.DaemonThreads;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Gives a blocking driver the timeouts and interrupts that a store needs. An interrupt does not end a read from a socket, so each request runs on another
+ * thread, and the caller waits for that one. Give the driver the timeout too, or threads pile up while the server is silent. Thread-safe.
+ */
+public final class BlockingRequests implements AutoCloseable {
+
+    private final ExecutorService threads;
+
+    /**
+     * Starts no thread yet.
+     *
+     * @param threadName of each thread
+     */
+    public BlockingRequests(String threadName) {
+        this.threads = Executors.newCachedThreadPool(DaemonThreads.named(threadName));
+    }
+
+    /**
+     * Sends a request, and blocks until it is answered. If the caller gives up, the request's thread is interrupted, but the request may still be applied.
+     *
+     * @throws TimeoutException if there is no answer in time
+     * @throws IllegalStateException after {@link #close}
+     * @throws Exception what the request has thrown
+     */
+    public <A> A send(Duration timeout, Callable<A> request) throws Exception {
+        return await(start(request), timeout);
+    }
+
+    /**
+     * Sends a request, for a caller that has several under way. Does not block.
+     *
+     * @throws IllegalStateException after {@link #close}
+     */
+    public <A> Future<A> start(Callable<A> request) {
+        try {
+            return threads.submit(request);
+        } catch (RejectedExecutionException e) {
+            throw new IllegalStateException("the store is closed", e);
+        }
+    }
+
+    /**
+     * Waits for a request that was {@linkplain #start started}.
+     *
+     * @throws Exception as {@link #send}
+     */
+    public static <A> A await(Future<A> answer, Duration timeout) throws Exception {
+        try {
+            return answer.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof Exception cause ? cause : e;
+        } catch (TimeoutException e) {
+            throw new TimeoutException("no answer within " + Durations.text(timeout));
+        } finally {
+            answer.cancel(true);
+        }
+    }
+
+    /** Interrupts the requests that are under way, and takes no more. Does not block. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}
