@@ -3,17 +3,13 @@ package io.leasehold.dynamodb;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
-import java.net.ConnectException;
-import java.net.NoRouteToHostException;
+import io.leasehold.internal.Causes;
 import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.net.ssl.SSLHandshakeException;
 import org.apache.hc.client5.http.ConnectTimeoutException;
 import org.apache.hc.core5.http.NoHttpResponseException;
 import org.jspecify.annotations.Nullable;
@@ -99,12 +95,7 @@ final class DynamoDbErrors {
     }
 
     private static boolean hasNoConnection(Throwable error) {
-        return causes(error)
-                .anyMatch(cause -> cause instanceof ConnectException
-                        || cause instanceof ConnectTimeoutException
-                        || cause instanceof NoRouteToHostException
-                        || cause instanceof UnknownHostException
-                        || cause instanceof SSLHandshakeException);
+        return Causes.isUnreachable(error) || Causes.include(error, ConnectTimeoutException.class);
     }
 
     /** Tells whether the service has turned a request away for now. It has changed nothing, so a write may be repeated. */
@@ -113,7 +104,7 @@ final class DynamoDbErrors {
                 ? answer.isThrottlingException()
                         || answer.isClockSkewException() // the SDK has corrected its time
                         || CONFLICTS.contains(code(answer))
-                : causes(error).anyMatch(ConnectTimeoutException.class::isInstance);
+                : Causes.include(error, ConnectTimeoutException.class);
         return isPassing && changedNothing(error);
     }
 
@@ -128,22 +119,14 @@ final class DynamoDbErrors {
 
     /** Opening also waits while nobody takes connections, as during a restart. Later the client itself paces the calls in an outage. */
     static boolean isPassingAtOpening(RuntimeException error) {
-        return isPassing(error)
-                || causes(error)
-                        .anyMatch(
-                                cause -> cause instanceof ConnectException || cause instanceof NoRouteToHostException);
+        return isPassing(error) || Causes.isServerDown(error);
     }
 
     /** Tells whether an existing connection broke, because the service has closed it or closes it now. */
     private static boolean isBrokenConnection(Throwable error) {
         return !hasNoConnection(error)
-                && causes(error)
-                        .anyMatch(
-                                cause -> cause instanceof NoHttpResponseException || cause instanceof SocketException);
-    }
-
-    private static Stream<Throwable> causes(Throwable error) {
-        return Stream.iterate(error, cause -> cause != null, Throwable::getCause);
+                && (Causes.include(error, NoHttpResponseException.class)
+                        || Causes.include(error, SocketException.class));
     }
 
     /** Tells whether the service refused the caller, not the request. */

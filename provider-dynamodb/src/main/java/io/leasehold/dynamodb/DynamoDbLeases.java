@@ -4,11 +4,9 @@ import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
-import io.leasehold.ProviderTraits;
-import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.dynamodb.DynamoDbRecordStore.Address;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
@@ -38,20 +36,6 @@ public final class DynamoDbLeases implements ProviderBuilder {
     static final String KEY = "pk";
     static final String NAMESPACE = "leases";
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
-
-    /** Each waiter reads the record eight times per ttl. */
-    private static final WaitBound BOUND = new WaitBound(Duration.ofSeconds(1), 0.6);
-
-    static final ProviderTraits TRAITS = ProviderTraits.of(
-                    Duration.ofSeconds(1),
-                    Capability.SURVIVES_RESTART,
-                    Capability.SURVIVES_POWER_LOSS,
-                    Capability.SURVIVES_FAILOVER,
-                    Capability.FAIR_QUEUE,
-                    Capability.FORGETS_KEYS,
-                    Capability.CLOCK_FREE_EXPIRY,
-                    Capability.BATCHED_HEARTBEATS)
-            .withWaiting(BOUND, BOUND, 9);
 
     private final String table;
     private String keyAttribute = KEY;
@@ -185,33 +169,32 @@ public final class DynamoDbLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return LinkageErrors.whileOpening(() -> provider(context));
+        return LinkageErrors.whileOpening(() -> new DynamoDbProviderFactory().open(this::connect, context));
     }
 
-    private WriteLeaseProvider provider(ProviderContext context) {
+    RecordStore connect(ProviderContext context) {
         Address address = new Address(table, keyAttribute, namespace);
-        Connection connection = connect(context.clock());
+        Connection connection = connection(context.clock());
         try {
             TableCheck.Safe safe =
                     new TableCheck(connection, table, keyAttribute, connectTimeout).require(createIfMissing);
-            RecordStoreProvider provider = RecordStoreProvider.over(
-                            new DynamoDbRecordStore(connection, address, safe.replica()), context)
-                    .traits(TRAITS.withPollInterval(pollInterval))
-                    .maxChecksPerSecond(maxChecksPerSecond)
-                    .createFirst()
-                    .incarnation(safe.id())
-                    .build();
             if (!safe.unknown().isEmpty()) {
-                provider.withdraw(Capability.SURVIVES_FAILOVER, safe.unknown());
+                context.withdrawn(Capability.SURVIVES_FAILOVER, safe.unknown());
             }
-            return provider;
+            return new DynamoDbRecordStore(
+                    connection,
+                    address,
+                    safe.replica(),
+                    features -> features.pollInterval(pollInterval)
+                            .maxChecksPerSecond(maxChecksPerSecond)
+                            .serverEpoch(safe.id()));
         } catch (RuntimeException | Error e) {
             connection.close();
             throw e;
         }
     }
 
-    private Connection connect(LeaseClock clock) {
+    private Connection connection(LeaseClock clock) {
         boolean ownSettings = !region.isEmpty() || !endpoint.isEmpty() || credentials.isPresent();
         if (client.isPresent() && ownSettings) {
             throw new IllegalArgumentException(

@@ -4,12 +4,13 @@ import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.ProviderTraits.WaitBound;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
-import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Leases in a DynamoDB table: {@code dynamodb:table?region=eu-west-1}; {@code dynamodb://table} is read as the same. Region and
@@ -18,7 +19,7 @@ import java.util.Set;
  *
  * <p>One item per key, of about half a kilobyte, until the key is forgotten.
  */
-public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory {
+public final class DynamoDbProviderFactory extends RecordStoreFactory {
 
     private static final Setting<String> REGION =
             Setting.text("region", "", "The AWS region, such as eu-west-1; empty for the one of the SDK's own chain.");
@@ -36,10 +37,22 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
             "create",
             Creation.FALSE,
             "Whether a missing table is created, with on-demand billing and deletion protection.");
-    private static final Setting<Duration> CONNECT_TIMEOUT = Setting.duration(
-            "connect-timeout",
-            DynamoDbLeases.CONNECT_TIMEOUT,
-            "How long opening may take; a minute more while the table is being created.");
+    private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(DynamoDbLeases.CONNECT_TIMEOUT);
+
+    /** Each waiter reads the record eight times per ttl. */
+    private static final WaitBound BOUND = new WaitBound(Duration.ofSeconds(1), 0.6);
+
+    static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.FORGETS_KEYS)
+            .minimumTtl(Duration.ofSeconds(1))
+            .waiting(BOUND, BOUND, 9)
+            .createFirst()
+            .repeatAfter(error -> error.getCause() instanceof RuntimeException cause && DynamoDbErrors.isPassing(cause))
+            .build();
 
     private static final String FORM = "it needs the form dynamodb:table?region=eu-west-1, and for another endpoint"
             + " dynamodb:table?region=eu-west-1&endpoint=http://localhost:8000";
@@ -51,11 +64,8 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
     }
 
     /** For {@link java.util.ServiceLoader}. */
-    public DynamoDbProviderFactory() {}
-
-    @Override
-    public String scheme() {
-        return "dynamodb";
+    public DynamoDbProviderFactory() {
+        super("dynamodb", FEATURES);
     }
 
     @Override
@@ -77,12 +87,7 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return DynamoDbLeases.TRAITS.capabilities();
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
         DynamoDbLeases leases = DynamoDbLeases.using(table(settings))
                 .region(settings.get(REGION))
                 .endpoint(settings.get(ENDPOINT))
@@ -91,7 +96,7 @@ public final class DynamoDbProviderFactory implements WriteLeaseProviderFactory 
                 .connectTimeout(settings.get(CONNECT_TIMEOUT))
                 .pollInterval(settings.get(ReadCosts.POLL_INTERVAL))
                 .maxChecksPerSecond(settings.get(ReadCosts.MAX_CHECKS_PER_SECOND));
-        return (settings.get(CREATE) == Creation.TRUE ? leases.create() : leases).open(context);
+        return (settings.get(CREATE) == Creation.TRUE ? leases.create() : leases).connect(context);
     }
 
     private static String table(ProviderSettings settings) {

@@ -6,6 +6,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import software.amazon.awssdk.enhanced.dynamodb.AttributeValueType;
 import software.amazon.awssdk.enhanced.dynamodb.DynamoDbEnhancedClient;
 import software.amazon.awssdk.enhanced.dynamodb.DynamoDbTable;
@@ -50,6 +52,7 @@ final class DynamoDbRecordStore implements RecordStore {
     private final Optional<Replica> replica;
     private final TableSchema<EnhancedDocument> schema;
     private final ParallelRequests batches;
+    private final UnaryOperator<StoreFeatures.Builder> features;
 
     /**
      * Where the records are.
@@ -84,8 +87,14 @@ final class DynamoDbRecordStore implements RecordStore {
      * Uses a table that exists. Closes the connection when it is closed.
      *
      * @param replica present if the table is a global one with strong consistency
+     * @param features adds what depends on the table and the settings
      */
-    DynamoDbRecordStore(Connection connection, Address address, Optional<Replica> replica) {
+    DynamoDbRecordStore(
+            Connection connection,
+            Address address,
+            Optional<Replica> replica,
+            UnaryOperator<StoreFeatures.Builder> features) {
+        this.features = features;
         this.replica = replica;
         this.connection = connection;
         this.address = address;
@@ -93,6 +102,11 @@ final class DynamoDbRecordStore implements RecordStore {
                 .addIndexPartitionKey(TableMetadata.primaryIndexName(), address.key(), AttributeValueType.S)
                 .build();
         this.batches = new ParallelRequests(BATCH_THREADS, "leasehold-dynamodb-batch", connection.clock());
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        return features.apply(declared.toBuilder()).build();
     }
 
     /** Returns the table for one call, whose requests end within the timeout. */

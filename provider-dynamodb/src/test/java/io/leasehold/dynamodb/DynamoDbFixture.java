@@ -48,7 +48,10 @@ final class DynamoDbFixture implements ServerProcessFixture {
                 Optional.of(DynamoDbLocal.CREDENTIALS),
                 context.clock());
         return Optional.of(new DynamoDbRecordStore(
-                connection, new Address(TABLE, DynamoDbLeases.KEY, DynamoDbLeases.NAMESPACE), Optional.empty()));
+                connection,
+                new Address(TABLE, DynamoDbLeases.KEY, DynamoDbLeases.NAMESPACE),
+                Optional.empty(),
+                features -> features));
     }
 
     @Override

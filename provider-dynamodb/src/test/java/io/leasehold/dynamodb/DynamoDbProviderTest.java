@@ -279,8 +279,13 @@ class DynamoDbProviderTest {
             var wait = leases.acquireAsync(key, Duration.ofMinutes(1));
             Awaitility.await().atMost(TIMEOUT).until(() -> REQUESTS.total() >= 2);
             release(other, held);
-            try (Lease lease =
-                    wait.get(DynamoDbLeases.TRAITS.wakeUpBound().at(TTL).toMillis(), TimeUnit.MILLISECONDS)) {
+            try (Lease lease = wait.get(
+                    DynamoDbProviderFactory.FEATURES
+                            .traits()
+                            .wakeUpBound()
+                            .at(TTL)
+                            .toMillis(),
+                    TimeUnit.MILLISECONDS)) {
                 assertThat(lease.token().generation()).isEqualTo(2);
             }
         }

@@ -64,7 +64,10 @@ final class ServiceProxy implements AutoCloseable {
                 Optional.of(DynamoDbLocal.CREDENTIALS),
                 LeaseClock.system());
         return new DynamoDbRecordStore(
-                connection, new Address(table, DynamoDbLeases.KEY, DynamoDbLeases.NAMESPACE), Optional.empty());
+                connection,
+                new Address(table, DynamoDbLeases.KEY, DynamoDbLeases.NAMESPACE),
+                Optional.empty(),
+                features -> features);
     }
 
     /** The next requests of this operation change nothing, and get such answers as "400 ThrottlingException". */

@@ -38,7 +38,10 @@ final class StubClient implements DynamoDbClient {
     /** A store over a table that nobody has checked. */
     static DynamoDbRecordStore store(Connection connection) {
         return new DynamoDbRecordStore(
-                connection, new DynamoDbRecordStore.Address("leases", "pk", "leases"), Optional.empty());
+                connection,
+                new DynamoDbRecordStore.Address("leases", "pk", "leases"),
+                Optional.empty(),
+                features -> features);
     }
 
     static TableDescription.Builder safe() {

@@ -1,6 +1,7 @@
 package io.leasehold.s3;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.Causes;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.spi.Retries;
 import io.leasehold.spi.Deadline;
@@ -22,7 +23,7 @@ record DeletionProbe(S3RecordStore store, String folder, Deadline deadline) {
         try {
             return Retries.within(
                     deadline.left(),
-                    error -> S3Errors.isPassing(error) || S3Errors.isDown(error),
+                    error -> S3Errors.isPassing(error) || Causes.isServerDown(error),
                     left -> obstacle(folder + "conditions-" + UUID.randomUUID()));
         } catch (LeaseUnavailableException e) {
             if (e.getCause() instanceof S3Exception answer && !S3Errors.isPassing(answer)) {

@@ -1,14 +1,9 @@
 package io.leasehold.s3;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.Causes;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.NoRouteToHostException;
-import java.net.UnknownHostException;
-import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
-import javax.net.ssl.SSLHandshakeException;
 import org.apache.hc.client5.http.ConnectTimeoutException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -28,7 +23,7 @@ final class S3Errors {
 
     /** Tells whether the server has turned a request away for now. Only then is a record written again. */
     static boolean isTurnedAway(RuntimeException error) {
-        return isCausedBy(error, List.of(ConnectTimeoutException.class))
+        return Causes.include(error, ConnectTimeoutException.class)
                 || (error instanceof S3Exception answer
                         && (answer.statusCode() == CONFLICT
                                 || answer.isThrottlingException()
@@ -42,15 +37,7 @@ final class S3Errors {
                     || PASSING_STATUSES.contains(answer.statusCode())
                     || code(answer).equals("RequestTimeout");
         }
-        return isTurnedAway(error)
-                || (isCausedBy(error, List.of(IOException.class))
-                        && !isDown(error)
-                        && !isCausedBy(error, List.of(UnknownHostException.class, SSLHandshakeException.class)));
-    }
-
-    /** Tells whether nobody takes connections, as while a server restarts. */
-    static boolean isDown(RuntimeException error) {
-        return isCausedBy(error, List.of(ConnectException.class, NoRouteToHostException.class));
+        return isTurnedAway(error) || (Causes.include(error, IOException.class) && !Causes.isUnreachable(error));
     }
 
     static boolean isNotImplemented(S3Exception answer) {
@@ -60,11 +47,6 @@ final class S3Errors {
     /** Tells whether the object is missing, or has only a delete marker. */
     static boolean isMissing(S3Exception answer) {
         return code(answer).equals("NoSuchKey");
-    }
-
-    private static boolean isCausedBy(Throwable error, List<Class<? extends IOException>> types) {
-        return Stream.iterate(error, cause -> cause != null, Throwable::getCause)
-                .anyMatch(cause -> types.stream().anyMatch(type -> type.isInstance(cause)));
     }
 
     /** Returns what a failed write throws. After a status 5xx its outcome is unknown, so the error stays as it is. */

@@ -2,12 +2,12 @@ package io.leasehold.s3;
 
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
+import io.leasehold.ProviderContext;
 import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
 import io.leasehold.spi.Deadline;
@@ -36,8 +36,7 @@ public final class S3ProviderFactory extends RecordStoreFactory {
             "reddb-ttl",
             Duration.ZERO,
             "The ttl of RedDB's processes, whose leases are taken over. All clients set it.");
-    private static final Setting<Duration> CONNECT_TIMEOUT =
-            Setting.duration("connect-timeout", Duration.ofSeconds(15), "How long opening may take.");
+    private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(Duration.ofSeconds(15));
     private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
             "forget-keys",
             Forgetting.OFF,
@@ -66,10 +65,14 @@ public final class S3ProviderFactory extends RecordStoreFactory {
     S3ProviderFactory(Function<ProviderSettings, S3Client> clients) {
         super(
                 "s3",
-                Capability.SURVIVES_RESTART,
-                Capability.SURVIVES_POWER_LOSS,
-                Capability.SURVIVES_FAILOVER,
-                Capability.FORGETS_KEYS);
+                StoreFeatures.builder()
+                        .capabilities(
+                                Capability.SURVIVES_RESTART,
+                                Capability.SURVIVES_POWER_LOSS,
+                                Capability.SURVIVES_FAILOVER,
+                                Capability.FORGETS_KEYS)
+                        .repeatAfter(error -> error instanceof RuntimeException known && S3Errors.isPassing(known))
+                        .build());
         this.clients = clients;
     }
 
@@ -85,7 +88,7 @@ public final class S3ProviderFactory extends RecordStoreFactory {
     }
 
     @Override
-    public RecordStore connect(ProviderSettings settings) throws Exception {
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) throws Exception {
         if (settings.hosts().size() != 1 || settings.userInfo().isPresent()) {
             throw new IllegalArgumentException("'" + settings + "' is not of the form s3://bucket/folder");
         }
@@ -95,7 +98,8 @@ public final class S3ProviderFactory extends RecordStoreFactory {
                 clients.apply(settings),
                 settings.hosts().get(0),
                 (folder.isEmpty() ? "leases" : folder) + "/",
-                redDbTtl);
+                redDbTtl,
+                ReadCosts.of(settings));
         try {
             Deadline deadline = new Deadline(settings.get(CONNECT_TIMEOUT), LeaseClock.system());
             store.requireConditions(deadline);
@@ -107,21 +111,6 @@ public final class S3ProviderFactory extends RecordStoreFactory {
             store.close();
             throw e;
         }
-    }
-
-    @Override
-    protected void configure(
-            RecordStoreProvider.Builder builder,
-            ProviderTraits declared,
-            RecordStore store,
-            ProviderSettings settings) {
-        // withdrawn, not left out: this client must follow the floor of those that delete
-        ProviderTraits kept = ((S3RecordStore) store)
-                .obstacleToForgetting()
-                .map(reason -> declared.withdraw(Capability.FORGETS_KEYS, reason))
-                .orElse(declared);
-        builder.traits(kept.withPollInterval(settings.get(ReadCosts.POLL_INTERVAL)))
-                .maxChecksPerSecond(settings.get(ReadCosts.MAX_CHECKS_PER_SECOND));
     }
 
     private static S3Client open(ProviderSettings settings) {

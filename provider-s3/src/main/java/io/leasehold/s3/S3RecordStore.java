@@ -2,17 +2,20 @@ package io.leasehold.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.Causes;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.BlockingRequests;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
 import io.leasehold.recordstore.spi.Retries;
-import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.io.InputStream;
 import java.time.Duration;
@@ -21,16 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
@@ -101,8 +99,9 @@ final class S3RecordStore implements RecordStore {
     private final String bucket;
     private final ObjectNames names;
     private final Optional<Duration> redDbTtl;
+    private final UnaryOperator<StoreFeatures.Builder> readCosts;
     private final ParallelRequests batches = new ParallelRequests(AT_A_TIME, "leasehold-s3-batch", LeaseClock.system());
-    private final ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("leasehold-s3"));
+    private final BlockingRequests requests = new BlockingRequests("leasehold-s3");
     private volatile Optional<String> obstacleToForgetting = Optional.of(
             "clients of the first release may use this folder and would repeat the tokens of a forgotten key; set"
                     + " forget-keys=on when none is left");
@@ -113,7 +112,13 @@ final class S3RecordStore implements RecordStore {
      * @param s3 closed with this store
      * @param redDbTtl the ttl of RedDB's processes, if their leases are here
      */
-    S3RecordStore(S3Client s3, String bucket, String folder, Optional<Duration> redDbTtl) {
+    S3RecordStore(
+            S3Client s3,
+            String bucket,
+            String folder,
+            Optional<Duration> redDbTtl,
+            UnaryOperator<StoreFeatures.Builder> readCosts) {
+        this.readCosts = readCosts;
         this.s3 = s3;
         this.bucket = bucket;
         this.names = new ObjectNames(folder, redDbTtl.isPresent());
@@ -134,9 +139,9 @@ final class S3RecordStore implements RecordStore {
     /** The object is always empty, so it does no harm if a write of it arrives twice. */
     private boolean isProbeApplied(String condition, Version expected, Deadline deadline) throws Exception {
         String object = names.folder() + "conditions";
-        Predicate<RuntimeException> mayRepeat = error -> S3Errors.isPassing(error) || S3Errors.isDown(error);
+        Predicate<RuntimeException> mayRepeat = error -> S3Errors.isPassing(error) || Causes.isServerDown(error);
         try {
-            return onThread(deadline.left(), () -> put(object, expected, "", mayRepeat, deadline.left()))
+            return requests.send(deadline.left(), () -> put(object, expected, "", mayRepeat, deadline.left()))
                     .isPresent();
         } catch (S3Exception e) {
             if (S3Errors.isNotImplemented(e)) {
@@ -158,17 +163,21 @@ final class S3RecordStore implements RecordStore {
 
     /** Lets this store delete records, if the server and the client's rights allow that without loss. */
     void startForgetting(Deadline deadline) throws Exception {
-        obstacleToForgetting = onThread(deadline.left(), new DeletionProbe(this, names.folder(), deadline)::obstacle);
+        obstacleToForgetting =
+                requests.send(deadline.left(), new DeletionProbe(this, names.folder(), deadline)::obstacle);
     }
 
-    /** Why this store deletes nothing; empty if it does. */
-    Optional<String> obstacleToForgetting() {
-        return obstacleToForgetting;
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        StoreFeatures.Builder live = readCosts.apply(declared.toBuilder());
+        // withdrawn, not left out: this client must follow the floor of those that delete
+        obstacleToForgetting.ifPresent(reason -> live.without(Capability.FORGETS_KEYS, reason));
+        return live.build();
     }
 
     @Override
     public Optional<Stored> read(String key, Duration timeout) throws Exception {
-        return onThread(timeout, () -> get(key, timeout));
+        return requests.send(timeout, () -> get(key, timeout));
     }
 
     private Optional<Stored> get(String key, Duration timeout) throws InterruptedException {
@@ -198,7 +207,7 @@ final class S3RecordStore implements RecordStore {
 
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
-        return onThread(timeout, () -> write(key, expected, record, timeout));
+        return requests.send(timeout, () -> write(key, expected, record, timeout));
     }
 
     @Override
@@ -246,7 +255,7 @@ final class S3RecordStore implements RecordStore {
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws Exception {
         requireForgetting();
-        return onThread(timeout, () -> remove(names.of(key), expected, timeout));
+        return requests.send(timeout, () -> remove(names.of(key), expected, timeout));
     }
 
     /** Sends a request for each record: that a server keeps the condition of one deletion says nothing about {@code DeleteObjects}. */
@@ -258,13 +267,13 @@ final class S3RecordStore implements RecordStore {
         try {
             for (Map.Entry<String, Version> record : expected.entrySet()) {
                 if (answers.size() >= DELETIONS_AT_A_TIME) {
-                    await(answers.get(answers.size() - DELETIONS_AT_A_TIME), deadline.left());
+                    BlockingRequests.await(answers.get(answers.size() - DELETIONS_AT_A_TIME), deadline.left());
                 }
                 answers.add(
-                        threads.submit(() -> remove(names.of(record.getKey()), record.getValue(), deadline.left())));
+                        requests.start(() -> remove(names.of(record.getKey()), record.getValue(), deadline.left())));
             }
             for (Future<Boolean> answer : answers) {
-                await(answer, deadline.left());
+                BlockingRequests.await(answer, deadline.left());
             }
         } finally {
             answers.forEach(answer -> answer.cancel(true));
@@ -329,7 +338,7 @@ final class S3RecordStore implements RecordStore {
                 return Optional.empty();
             }
             Deadline deadline = new Deadline(timeouts.get(), LeaseClock.system());
-            ListObjectsV2Response page = onThread(deadline.left(), () -> page(deadline));
+            ListObjectsV2Response page = requests.send(deadline.left(), () -> page(deadline));
             String token = page.nextContinuationToken();
             isOver = token == null || token.isEmpty();
             request.continuationToken(token);
@@ -350,27 +359,10 @@ final class S3RecordStore implements RecordStore {
         }
     }
 
-    /** Waits for a request. An interrupt of the caller cannot end a read from a socket, so the request runs on a thread of its own. */
-    private <T> T onThread(Duration timeout, Callable<T> request) throws Exception {
-        return await(threads.submit(request), timeout);
-    }
-
-    private static <T> T await(Future<T> answer, Duration timeout) throws Exception {
-        try {
-            return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof Exception cause ? cause : e;
-        } catch (TimeoutException e) {
-            throw new TimeoutException("no answer within " + Durations.text(timeout));
-        } finally {
-            answer.cancel(true);
-        }
-    }
-
     @Override
     public void close() {
         batches.close();
-        threads.shutdownNow();
+        requests.close();
         s3.close();
     }
 }
