@@ -27,6 +27,7 @@ import io.leasehold.raft.protocol.Read;
 import io.leasehold.raft.protocol.StatusRequest;
 import io.leasehold.raft.protocol.Stored;
 import io.leasehold.raft.protocol.WatchOrder;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.LinkageErrors;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -72,8 +73,8 @@ public final class RaftGroup implements AutoCloseable {
             Metadata.Key.of("leasehold-members", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroup.class);
-    private static final long SHORTEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long LONGEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final Duration SHORTEST_PAUSE = Duration.ofMillis(10);
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
     /** While a request is overdue, the other members are asked so often who leads. */
     private static final long ASK_AGAIN = TimeUnit.MILLISECONDS.toNanos(100);
@@ -263,7 +264,7 @@ public final class RaftGroup implements AutoCloseable {
     private <Q, A> A ask(String what, MethodDescriptor<Q, A> method, Q message, boolean mayBeRepeated, Duration timeout)
             throws InterruptedException {
         long start = clock.nanoTime();
-        long pause = SHORTEST_PAUSE;
+        Backoff backoff = Backoff.withJitter(SHORTEST_PAUSE, LONGEST_PAUSE);
         String last = "no member was asked";
         Exception cause = null;
         for (long left = timeout.toNanos(); left > 0; left = timeout.toNanos() - (clock.nanoTime() - start)) {
@@ -278,8 +279,8 @@ public final class RaftGroup implements AutoCloseable {
                 boolean knowsNoOther = mayStillLead(sending, e) || leave(address);
                 requireHarmless(what, mayBeRepeated || !sending.hasBegun, e, last);
                 if (knowsNoOther) {
-                    TimeUnit.NANOSECONDS.sleep(Math.min(pause, timeout.toNanos() - (clock.nanoTime() - start)));
-                    pause = Math.min(2 * pause, LONGEST_PAUSE);
+                    TimeUnit.NANOSECONDS.sleep(
+                            Math.min(backoff.next().toNanos(), timeout.toNanos() - (clock.nanoTime() - start)));
                 }
             }
         }

@@ -2,20 +2,21 @@ package io.leasehold.raft;
 
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.ProviderTraits;
 import io.leasehold.Tls;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.internal.Internal;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 
 /** Leases of a group of members that needs no other server: {@code raft://host1:9701,host2:9701,host3:9701}. */
-public final class RaftProviderFactory implements WriteLeaseProviderFactory {
+public final class RaftProviderFactory extends RecordStoreFactory {
 
     private static final Setting<Duration> SMALLEST_TTL = Setting.duration(
             "smallest-ttl", Duration.ofSeconds(2), "The shortest ttl; longer than the members need to elect a leader.");
@@ -23,8 +24,7 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
             "member-timeout",
             Duration.ofSeconds(1),
             "How long to wait for one member before the others are asked who leads.");
-    private static final Setting<Duration> CONNECT_TIMEOUT =
-            Setting.duration("connect-timeout", Duration.ofSeconds(15), "How long opening waits for a leader.");
+    private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(Duration.ofSeconds(15));
 
     private static final List<Setting<?>> SETTINGS = List.of(
             SMALLEST_TTL,
@@ -37,9 +37,25 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
             Tls.VERIFY,
             Access.SECRET);
 
-    @Override
-    public String scheme() {
-        return "raft";
+    /** For {@link java.util.ServiceLoader}. */
+    public RaftProviderFactory() {
+        super("raft", features());
+    }
+
+    /** {@return what the stores of a group have, wherever its members run} */
+    @Internal
+    public static StoreFeatures features() {
+        return StoreFeatures.builder()
+                .capabilities(
+                        Capability.SURVIVES_RESTART,
+                        Capability.SURVIVES_POWER_LOSS,
+                        Capability.SURVIVES_FAILOVER,
+                        Capability.PUSH_WATCH,
+                        Capability.FORGETS_KEYS)
+                .createFirst()
+                .repeatAfter(
+                        LeaseOutcomeUnknownException.class::isInstance) // the group repeats all else, at other members
+                .build();
     }
 
     @Override
@@ -53,25 +69,7 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return traits(SMALLEST_TTL.defaultValue()).capabilities();
-    }
-
-    private static ProviderTraits traits(Duration smallestTtl) {
-        return ProviderTraits.of(
-                smallestTtl,
-                Capability.SURVIVES_RESTART,
-                Capability.SURVIVES_POWER_LOSS,
-                Capability.SURVIVES_FAILOVER,
-                Capability.PUSH_WATCH,
-                Capability.FAIR_QUEUE,
-                Capability.FORGETS_KEYS,
-                Capability.CLOCK_FREE_EXPIRY,
-                Capability.BATCHED_HEARTBEATS);
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
         RaftGroup group = group(settings, context.clock());
         try {
             // the first request of a JVM loads gRPC, and that may take longer than a short lease lasts
@@ -80,7 +78,7 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
             group.close();
             throw e;
         }
-        return over(group, settings.get(SMALLEST_TTL), context, () -> {});
+        return storeOf(group, settings.get(SMALLEST_TTL), () -> {});
     }
 
     /**
@@ -93,10 +91,13 @@ public final class RaftProviderFactory implements WriteLeaseProviderFactory {
      */
     public static WriteLeaseProvider over(
             RaftGroup group, Duration smallestTtl, ProviderContext context, Runnable onClose) {
-        return RecordStoreProvider.over(new RaftRecordStore(group, onClose), context)
-                .traits(traits(smallestTtl))
-                .createFirst()
-                .build();
+        return new RaftProviderFactory().open(unused -> storeOf(group, smallestTtl, onClose), context);
+    }
+
+    /** {@return the store below what {@link #over} returns} */
+    @Internal
+    public static RecordStore storeOf(RaftGroup group, Duration smallestTtl, Runnable onClose) {
+        return new RaftRecordStore(group, smallestTtl, onClose);
     }
 
     static RaftGroup group(ProviderSettings settings, LeaseClock clock) {

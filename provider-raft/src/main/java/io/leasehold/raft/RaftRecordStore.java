@@ -16,7 +16,9 @@ import io.leasehold.raft.protocol.Put;
 import io.leasehold.raft.protocol.Read;
 import io.leasehold.raft.protocol.WatchOrder;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.KeyListeners;
 import io.leasehold.recordstore.spi.Pages;
 import java.time.Duration;
 import java.util.HashSet;
@@ -25,8 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Records on the members of a group. Each request is an entry of the group's log, also a read: so an answer is never old, even if the leader
@@ -39,16 +39,23 @@ final class RaftRecordStore implements RecordStore {
     private static final Duration UPGRADE_CHECK = Duration.ofMinutes(1);
 
     private final RaftGroup group;
+    private final Duration smallestTtl;
     private final Runnable onClose;
     private final String mailbox = UUID.randomUUID().toString();
-    private final Map<String, List<Changes>> waiters = new ConcurrentHashMap<>();
+    private final KeyListeners waiters = new KeyListeners();
     private boolean hasMailbox;
     private volatile long newerCommandsFrom;
 
-    RaftRecordStore(RaftGroup group, Runnable onClose) {
+    RaftRecordStore(RaftGroup group, Duration smallestTtl, Runnable onClose) {
+        this.smallestTtl = smallestTtl;
         this.group = group;
         this.onClose = onClose;
         this.newerCommandsFrom = group.clock().nanoTime();
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        return declared.toBuilder().minimumTtl(smallestTtl).build();
     }
 
     @Override
@@ -224,28 +231,23 @@ final class RaftRecordStore implements RecordStore {
     /** One watch for all keys, from the first wait until the store closes. */
     @Override
     public Watch watchMailbox(String key, Changes changes) {
-        waiters.compute(key, (same, known) -> {
-            List<Changes> all = known == null ? new CopyOnWriteArrayList<>() : known;
-            all.add(changes);
-            return all;
-        });
+        Watch watch = waiters.add(key, changes);
         synchronized (this) {
             if (!hasMailbox) {
                 hasMailbox = true;
                 Watch unused = group.order(WatchOrder.newBuilder().setMailbox(mailbox), this::arrived);
             }
         }
-        return () -> waiters.computeIfPresent(key, (same, all) -> {
-            all.remove(changes);
-            return all.isEmpty() ? null : all;
-        });
+        return watch;
     }
 
     private void arrived(Event event) {
-        if (event.hasStored()) {
-            waiters.getOrDefault(event.getStored().getKey(), List.of()).forEach(changes -> tell(event, changes));
+        if (!event.hasStored()) {
+            waiters.allMayHaveChanged();
+        } else if (event.getKind() == Event.Kind.WRITTEN) {
+            waiters.wrote(event.getStored().getKey(), () -> stored(event.getStored()));
         } else {
-            waiters.values().forEach(all -> all.forEach(Changes::mayHaveChanged));
+            waiters.mayHaveChanged(event.getStored().getKey());
         }
     }
 

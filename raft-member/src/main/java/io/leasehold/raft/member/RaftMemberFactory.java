@@ -1,23 +1,21 @@
 package io.leasehold.raft.member;
 
-import io.leasehold.Capability;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.raft.RaftProviderFactory;
-import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 
 /** Starts a member in this process, which ends with its provider: {@code raft-member:?id=n1&peers=…&directory=…}. */
-public final class RaftMemberFactory implements WriteLeaseProviderFactory {
+public final class RaftMemberFactory extends RecordStoreFactory {
 
-    @Override
-    public String scheme() {
-        return "raft-member";
+    /** For {@link java.util.ServiceLoader}. */
+    public RaftMemberFactory() {
+        super("raft-member", RaftProviderFactory.features());
     }
 
     @Override
@@ -31,13 +29,7 @@ public final class RaftMemberFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return new RaftProviderFactory().capabilities();
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
-        settings.requireOnly(settings());
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
         if (!settings.hosts().isEmpty() || settings.sslContext().isPresent()) {
             throw new IllegalArgumentException(
                     "'" + settings + "' is not of the form raft-member:?id=…&peers=…&directory=…; TLS needs files");
@@ -45,8 +37,7 @@ public final class RaftMemberFactory implements WriteLeaseProviderFactory {
         RaftNodeConfig config = new RaftNodeConfig(settings);
         try {
             RaftLeaseNode node = RaftLeaseNode.start(config, ExpiryIndex::create, context.clock());
-            return RaftProviderFactory.over(
-                    node.group(), config.get(RaftNodeConfig.SMALLEST_TTL), context, node::close);
+            return RaftProviderFactory.storeOf(node.group(), config.get(RaftNodeConfig.SMALLEST_TTL), node::close);
         } catch (IOException e) {
             throw new LeaseUnavailableException(config + " cannot start: " + e.getMessage(), e);
         }
