@@ -5,15 +5,15 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.ProviderTraits;
+import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.local.FileRecordStore.Durability;
 import io.leasehold.local.LeaseDirectory.Disk;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.RecordStoreProvider.Observations;
-import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +25,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
@@ -37,7 +36,7 @@ import java.util.function.BiConsumer;
  *
  * <p>Not for network file systems, two hosts, or copies of the directory.
  */
-public final class FileProviderFactory implements WriteLeaseProviderFactory {
+public final class FileProviderFactory extends RecordStoreFactory {
 
     private static final Setting<FileSystems> FILESYSTEM = Setting.choice(
             "filesystem",
@@ -65,17 +64,19 @@ public final class FileProviderFactory implements WriteLeaseProviderFactory {
      */
     private static final int LOOKS_PER_TTL = 12;
 
-    private static final ProviderTraits TRAITS = ProviderTraits.of(
-                    Duration.ofMillis(200),
+    private static final WaitBound SECOND = WaitBound.of(Duration.ofSeconds(1));
+
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(
                     Capability.SURVIVES_RESTART,
                     Capability.SURVIVES_POWER_LOSS,
                     Capability.PUSH_WATCH,
-                    Capability.FAIR_QUEUE,
                     Capability.FORGETS_KEYS,
-                    Capability.CLOCK_FREE_EXPIRY,
-                    Capability.BATCHED_HEARTBEATS,
                     Capability.INSTANT_TAKEOVER)
-            .withWaiting(Duration.ofSeconds(1), Duration.ofSeconds(1), LOOKS_PER_TTL);
+            .minimumTtl(Duration.ofMillis(200))
+            .waiting(SECOND, SECOND, LOOKS_PER_TTL)
+            .repeatAfter(error -> false) // a missing right or a full disk does not pass within a call
+            .build();
 
     private static final Set<String> IN_MEMORY_TYPES = Set.of("tmpfs", "ramfs");
     private static final Set<String> LOCAL_TYPES =
@@ -100,13 +101,9 @@ public final class FileProviderFactory implements WriteLeaseProviderFactory {
 
     /** Tests put something else in the place of the machine. */
     FileProviderFactory(Disk disk, ProcessTable processes) {
+        super("file", FEATURES);
         this.disk = disk;
         this.processes = processes;
-    }
-
-    @Override
-    public String scheme() {
-        return "file";
     }
 
     @Override
@@ -120,18 +117,8 @@ public final class FileProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return TRAITS.capabilities();
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
-        settings.requireOnly(settings());
-        CompletableFuture<RecordStoreProvider> opened = new CompletableFuture<>();
-        BiConsumer<Capability, String> missing = (capability, reason) -> {
-            var unused =
-                    opened.thenAccept(provider -> provider.withdraw(capability, reason)); // now, or when there is one
-        };
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
+        BiConsumer<Capability, String> missing = context::withdrawn;
         LeaseDirectory directory = directory(path(settings), settings.get(FILESYSTEM), missing);
         if (settings.get(DURABILITY) == Durability.RESTART) {
             missing.accept(
@@ -143,13 +130,8 @@ public final class FileProviderFactory implements WriteLeaseProviderFactory {
         FileRecordStore store = new FileRecordStore(
                 directory, settings.get(DURABILITY), witness, reason -> missing.accept(Capability.PUSH_WATCH, reason));
         store.sweep(Instant.ofEpochMilli(context.clock().wallMillis()).minus(LEFT_BEHIND));
-        RecordStoreProvider provider = RecordStoreProvider.over(store, context)
-                .traits(TRAITS)
-                .witness(witness)
-                .observations(observations)
-                .build();
-        opened.complete(provider);
-        return provider;
+        store.observeWith(observations);
+        return store;
     }
 
     private static Path path(ProviderSettings settings) {

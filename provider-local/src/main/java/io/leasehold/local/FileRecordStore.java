@@ -10,6 +10,8 @@ import io.leasehold.local.LeaseDirectory.Action;
 import io.leasehold.local.RecordFile.Entry;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
+import io.leasehold.recordstore.RecordStoreProvider.Observations;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.spi.DaemonThreads;
@@ -59,6 +61,8 @@ final class FileRecordStore implements RecordStore {
     private final LeaseDirectory directory;
     private final Durability durability;
     private final DirectoryWatch watch;
+    private final HolderWitness witness;
+    private Optional<Observations> observations = Optional.empty();
     private final ScheduledThreadPoolExecutor io;
     private final AtomicLong failedForces = new AtomicLong();
     /** Whose files this store is writing. A caller that gave up on a write has to wait for it before he reads what became of it. */
@@ -81,6 +85,19 @@ final class FileRecordStore implements RecordStore {
         io.setKeepAliveTime(THREAD_IDLE.toMillis(), TimeUnit.MILLISECONDS);
         io.allowCoreThreadTimeOut(true);
         this.watch = new DirectoryWatch(directory, io, witness, onWatchLoss);
+        this.witness = witness;
+    }
+
+    /** Comes before {@link #features}. */
+    void observeWith(Observations lasting) {
+        observations = Optional.of(lasting);
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        StoreFeatures.Builder live = declared.toBuilder().witness(witness);
+        observations.ifPresent(live::observations);
+        return live.build();
     }
 
     @Override

@@ -3,16 +3,13 @@ package io.leasehold.local;
 import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
-import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.ProviderTraits;
+import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.recordstore.InMemoryRecordStore;
-import io.leasehold.recordstore.RecordStoreProvider;
-import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -33,25 +30,19 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>The state of a name stays for the life of the JVM, also after its last client closed: one record per key, about half a
  * kilobyte each, until the key is forgotten. "JVM" means the class loader of this class: two copies of this library in one JVM do not see each other.
  */
-public final class LocalProviderFactory implements WriteLeaseProviderFactory {
+public final class LocalProviderFactory extends RecordStoreFactory {
 
-    private static final ProviderTraits TRAITS = ProviderTraits.of(
-                    Duration.ofMillis(50),
-                    Capability.PUSH_WATCH,
-                    Capability.FAIR_QUEUE,
-                    Capability.FORGETS_KEYS,
-                    Capability.CLOCK_FREE_EXPIRY,
-                    Capability.BATCHED_HEARTBEATS)
-            .withWaiting(Duration.ofMillis(250), Duration.ofMillis(500), 2);
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(Capability.PUSH_WATCH, Capability.FORGETS_KEYS)
+            .minimumTtl(Duration.ofMillis(50))
+            .waiting(WaitBound.of(Duration.ofMillis(250)), WaitBound.of(Duration.ofMillis(500)), 2)
+            .build();
 
     private static final Map<String, InMemoryRecordStore.Table> TABLES = new ConcurrentHashMap<>();
 
     /** For {@link java.util.ServiceLoader}. */
-    public LocalProviderFactory() {}
-
-    @Override
-    public String scheme() {
-        return "local";
+    public LocalProviderFactory() {
+        super("local", FEATURES);
     }
 
     @Override
@@ -60,25 +51,12 @@ public final class LocalProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public List<Setting<?>> settings() {
-        return List.of();
-    }
-
-    @Override
-    public Set<Capability> capabilities() {
-        return TRAITS.capabilities();
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
-        settings.requireOnly(settings());
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
         if (!settings.hosts().isEmpty() || settings.userInfo().isPresent()) {
             throw new IllegalArgumentException("'" + settings
                     + "' names a host; a local: URI is local: or local:name, without slashes before the name");
         }
-        return RecordStoreProvider.over(new InMemoryRecordStore(table(settings.path()), context.clock()), context)
-                .traits(TRAITS)
-                .build();
+        return new InMemoryRecordStore(table(settings.path()), context.clock());
     }
 
     static InMemoryRecordStore.Table table(String name) {
