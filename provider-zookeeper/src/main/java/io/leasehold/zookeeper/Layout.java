@@ -50,6 +50,10 @@ record Layout(String root) {
         return root + "/" + HexFormat.of().toHexDigits((byte) sum.getValue());
     }
 
+    String mailboxOf(String name) {
+        return root + "/mail-" + name;
+    }
+
     List<String> buckets() {
         return IntStream.range(0, BUCKETS)
                 .mapToObj(i -> root + "/" + HexFormat.of().toHexDigits((byte) i))

@@ -265,4 +265,11 @@ final class Requests {
         }
         return answer.getMessage() == null ? answer.toString() : answer.getMessage();
     }
+
+    /** The answer, or something else if the server refuses the request for that reason. */
+    static <T> CompletableFuture<T> orIf(Code refusal, T other, CompletableFuture<T> answer) {
+        return answer.exceptionallyCompose(failure -> is(refusal, failure)
+                ? CompletableFuture.completedFuture(other)
+                : CompletableFuture.failedFuture(failure));
+    }
 }

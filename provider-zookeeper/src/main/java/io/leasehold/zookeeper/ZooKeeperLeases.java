@@ -1,16 +1,13 @@
 package io.leasehold.zookeeper;
 
-import io.leasehold.Capability;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
-import io.leasehold.ProviderTraits;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -29,23 +26,6 @@ import org.apache.zookeeper.data.ACL;
  * <p>A builder is not thread-safe.
  */
 public final class ZooKeeperLeases implements ProviderBuilder {
-
-    private static final Duration BOUND = Duration.ofSeconds(1);
-
-    /** The first waiter reads the record after each of the five heartbeats, because a watch does not bring it, and once between two of them. */
-    private static final int LOOKS_PER_TTL = 11;
-
-    static final ProviderTraits TRAITS = ProviderTraits.of(
-                    Duration.ofMillis(500),
-                    Capability.SURVIVES_RESTART,
-                    Capability.SURVIVES_POWER_LOSS,
-                    Capability.SURVIVES_FAILOVER,
-                    Capability.PUSH_WATCH,
-                    Capability.FAIR_QUEUE,
-                    Capability.FORGETS_KEYS,
-                    Capability.CLOCK_FREE_EXPIRY,
-                    Capability.BATCHED_HEARTBEATS)
-            .withWaiting(BOUND, BOUND, LOOKS_PER_TTL);
 
     private final Connection connection;
     private final String base;
@@ -125,12 +105,20 @@ public final class ZooKeeperLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return LinkageErrors.whileOpening(() -> open(
-                connection, new Layout(base + "/" + namespace), newZnodes, startsForgetting, connectTimeout, context));
+        return LinkageErrors.whileOpening(() -> new ZooKeeperProviderFactory()
+                .open(
+                        own -> connect(
+                                connection,
+                                new Layout(base + "/" + namespace),
+                                newZnodes,
+                                startsForgetting,
+                                connectTimeout,
+                                own),
+                        context));
     }
 
     /** Closes the connection if it throws (rule 12.3). */
-    static WriteLeaseProvider open(
+    static RecordStore connect(
             Connection connection,
             Layout layout,
             NewZnodes newZnodes,
@@ -139,11 +127,8 @@ public final class ZooKeeperLeases implements ProviderBuilder {
             ProviderContext context) {
         ZooKeeperRecordStore store = new ZooKeeperRecordStore(connection, layout, newZnodes);
         try {
-            Map<Capability, String> missing = store.prepare(startsForgetting, timeout);
-            RecordStoreProvider provider =
-                    RecordStoreProvider.over(store, context).traits(TRAITS).build();
-            missing.forEach(provider::withdraw);
-            return provider;
+            store.prepare(startsForgetting, timeout).forEach(context::withdrawn);
+            return store;
         } catch (InterruptedException e) {
             store.close();
             Thread.currentThread().interrupt();

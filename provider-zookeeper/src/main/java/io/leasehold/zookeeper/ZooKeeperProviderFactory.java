@@ -1,13 +1,16 @@
 package io.leasehold.zookeeper;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.TextFile;
 import io.leasehold.Tls;
-import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,7 +28,7 @@ import org.apache.zookeeper.client.ZKClientConfig;
  * the record; sessions and ephemeral znodes decide nothing. An application that has a client of its own uses
  * {@link ZooKeeperLeases}.
  */
-public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory {
+public final class ZooKeeperProviderFactory extends RecordStoreFactory {
 
     static final String DEFAULT_NAMESPACE = "leasehold";
     static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -34,8 +37,7 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
             "namespace",
             DEFAULT_NAMESPACE,
             "The znode below the path that all records are under; made if it is missing.");
-    private static final Setting<Duration> CONNECT_TIMEOUT = Setting.duration(
-            "connect-timeout", DEFAULT_CONNECT_TIMEOUT, "How long opening waits for a server that can be written to.");
+    private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(DEFAULT_CONNECT_TIMEOUT);
     private static final Setting<Duration> SESSION_TIMEOUT = Setting.duration(
             "session-timeout",
             Duration.ofSeconds(6),
@@ -65,6 +67,24 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
             Tls.CERT,
             Tls.KEY);
 
+    private static final WaitBound SECOND = WaitBound.of(Duration.ofSeconds(1));
+
+    /** The first waiter reads the record after each of the five heartbeats, because a watch does not bring it, and once between two of them. */
+    private static final int READS_PER_TTL = 11;
+
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.PUSH_WATCH,
+                    Capability.FORGETS_KEYS)
+            .waiting(SECOND, SECOND, READS_PER_TTL)
+            .repeatAfter(
+                    LeaseOutcomeUnknownException.class
+                            ::isInstance) // the store repeats all else, in the next session too
+            .build();
+
     /** Who may use new znodes. */
     enum Acl {
         AUTO,
@@ -79,11 +99,8 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
     }
 
     /** For {@link java.util.ServiceLoader}. */
-    public ZooKeeperProviderFactory() {}
-
-    @Override
-    public String scheme() {
-        return "zookeeper";
+    public ZooKeeperProviderFactory() {
+        super("zookeeper", FEATURES);
     }
 
     @Override
@@ -102,14 +119,9 @@ public final class ZooKeeperProviderFactory implements WriteLeaseProviderFactory
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return ZooKeeperLeases.TRAITS.capabilities();
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
         Layout layout = layout(settings);
-        return ZooKeeperLeases.open(
+        return ZooKeeperLeases.connect(
                 connection(settings),
                 layout,
                 acl(settings),
