@@ -6,6 +6,7 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LinkageErrors;
+import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisException;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What came in place of an answer, and what it means for the outcome (rule 1.2). Refusals that a server answers before it runs a command, or at
@@ -75,6 +77,11 @@ final class Failure extends Exception {
     /** The driver has no connection, so the command is not sent. */
     static Failure notSent(Throwable reason) {
         return new Failure(new RedisConnectionException("no connection: " + new Failure(reason).story(), reason));
+    }
+
+    /** Whether the server itself has answered with that error, which it would do again. */
+    static boolean isAnswer(@Nullable Throwable reason) {
+        return reason instanceof RedisCommandExecutionException;
     }
 
     Throwable reason() {

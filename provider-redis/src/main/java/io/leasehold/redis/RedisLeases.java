@@ -4,10 +4,8 @@ import io.leasehold.Capability;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
-import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.recordstore.RecordStoreProvider;
-import io.leasehold.redis.RedisProviderFactory.ServerClock;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -17,7 +15,6 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.cluster.RedisClusterClient;
-import java.time.Duration;
 import java.util.function.Function;
 
 /**
@@ -33,18 +30,6 @@ import java.util.function.Function;
  * Not thread-safe.
  */
 public final class RedisLeases implements ProviderBuilder {
-
-    static final ProviderTraits TRAITS = ProviderTraits.of(
-                    Duration.ofMillis(50),
-                    Capability.FAIR_QUEUE,
-                    Capability.SURVIVES_RESTART,
-                    Capability.SURVIVES_POWER_LOSS,
-                    Capability.SURVIVES_FAILOVER,
-                    Capability.PUSH_WATCH,
-                    Capability.FORGETS_KEYS,
-                    Capability.CLOCK_FREE_EXPIRY,
-                    Capability.BATCHED_HEARTBEATS)
-            .withWaiting(Duration.ofMillis(500), Duration.ofSeconds(1), 2);
 
     private final Function<ProviderContext, Servers> servers;
     private final ProviderSettings.Builder settings = ProviderSettings.of("redis");
@@ -121,13 +106,16 @@ public final class RedisLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return LinkageErrors.whileOpening(() -> open(servers.apply(context), settings.build(), context));
+        return LinkageErrors.whileOpening(() ->
+                new RedisProviderFactory().open(own -> connect(servers.apply(own), settings.build(), own), context));
     }
 
     /** The servers are closed with the provider, or at once if it cannot be opened. */
-    static WriteLeaseProvider open(Servers servers, ProviderSettings settings, ProviderContext context) {
+    static RecordStore connect(Servers servers, ProviderSettings settings, ProviderContext context) {
         try {
-            return connect(servers, settings, context);
+            RecordStore store = new RedisRecordStore(servers, settings, context.clock());
+            new ServerSettings(servers, context).requireSafe();
+            return store;
         } catch (InterruptedException | Failure | RuntimeException e) {
             servers.close();
             throw unusable(e);
@@ -147,20 +135,5 @@ public final class RedisLeases implements ProviderBuilder {
             return new LeaseUnavailableException("Redis cannot be used: " + failure.story(), failure.reason());
         }
         return (RuntimeException) e;
-    }
-
-    private static WriteLeaseProvider connect(Servers servers, ProviderSettings settings, ProviderContext context)
-            throws InterruptedException, Failure {
-        String noClock = "the server's clock tells a new contender how old a lease is, unless server-clock=ignored";
-        RecordStoreProvider provider = RecordStoreProvider.over(
-                        new RedisRecordStore(servers, settings, context.clock()), context)
-                .traits(
-                        settings.get(RedisProviderFactory.SERVER_CLOCK) == ServerClock.USED
-                                ? TRAITS.withdraw(Capability.CLOCK_FREE_EXPIRY, noClock)
-                                : TRAITS)
-                .createFirst()
-                .build();
-        new ServerSettings(servers, provider, context).requireSafe();
-        return provider;
     }
 }

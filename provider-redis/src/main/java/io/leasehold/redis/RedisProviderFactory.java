@@ -1,13 +1,17 @@
 package io.leasehold.redis;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Tls;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ContainerThreads;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisClient;
@@ -35,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 
@@ -42,7 +47,7 @@ import javax.net.ssl.SSLParameters;
  * Leases on one Redis server: {@code redis://user:secret@host:6379/0?namespace=prod}. Another server may take its place behind the same
  * host name, as managed services do it. The nested factories are for the other schemes.
  */
-public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
+public sealed class RedisProviderFactory extends RecordStoreFactory {
 
     static final Setting<String> NAMESPACE = Setting.text(
             "namespace", "", "The beginning of the names of all records; clients of one namespace share leases.");
@@ -57,8 +62,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
 
     private static final Setting<String> CLIENT_NAME =
             Setting.text("client-name", "leasehold", "The name of the connections in CLIENT LIST.");
-    private static final Setting<Duration> CONNECT_TIMEOUT = Setting.duration(
-            "connect-timeout", Duration.ofSeconds(10), "How long opening may take, and each connection.");
+    private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(Duration.ofSeconds(10));
     private static final Setting<Integer> DATABASE = Setting.count("database", 0, "The number of the database.");
     private static final Setting<SentinelAuth> SENTINEL_AUTH = Setting.choice(
             "sentinel-auth", SentinelAuth.NONE, "Whether sentinels are given the credentials of the servers.");
@@ -68,7 +72,19 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
     private static final int THREADS = 2;
     private static final Duration LOOK_EVERY = Duration.ofSeconds(30);
 
-    private final String scheme;
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.PUSH_WATCH,
+                    Capability.FORGETS_KEYS)
+            .minimumTtl(Duration.ofMillis(50))
+            .waiting(WaitBound.of(Duration.ofMillis(500)), WaitBound.of(Duration.ofSeconds(1)), 2)
+            .createFirst()
+            .repeatAfter(error -> error instanceof LeaseOutcomeUnknownException && !Failure.isAnswer(error.getCause()))
+            .build();
+
     private final String description;
     private final List<Setting<?>> settings;
 
@@ -90,7 +106,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
     }
 
     private RedisProviderFactory(String scheme, String description, Setting<?>... own) {
-        this.scheme = scheme;
+        super(scheme, FEATURES);
         this.description = description;
         List<Setting<?>> all = new ArrayList<>(List.of(own));
         all.addAll(List.of(NAMESPACE, REPLICAS, SERVER_CLOCK, CLIENT_NAME, CONNECT_TIMEOUT));
@@ -134,13 +150,8 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public final String scheme() {
-        return scheme;
-    }
-
-    @Override
     public final Set<String> aliases() {
-        return Set.of(scheme.replace("redis", "valkey"));
+        return Set.of(scheme().replace("redis", "valkey"));
     }
 
     @Override
@@ -154,22 +165,19 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public final Set<Capability> capabilities() {
-        return RedisLeases.TRAITS.capabilities();
+    public final RecordStore connect(ProviderSettings given, ProviderContext context) {
+        if (given.hosts().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "'" + given + "' names no host; it needs the form " + scheme() + "://host:port");
+        }
+        Optional<Tls> tls = scheme().equals("rediss") ? Optional.of(Tls.required(given)) : Tls.of(given);
+        return RedisLeases.connect(servers(given, tls, context), given, context);
     }
 
     @Override
-    public final WriteLeaseProvider create(ProviderSettings given, ProviderContext context) {
-        given.requireOnly(settings);
-        if (given.hosts().isEmpty()) {
-            throw new IllegalArgumentException(
-                    "'" + given + "' names no host; it needs the form " + scheme + "://host:port");
-        }
-        Optional<Tls> tls = scheme.equals("rediss") ? Optional.of(Tls.required(given)) : Tls.of(given);
+    protected final WriteLeaseProvider around(Supplier<WriteLeaseProvider> opening) {
         return ContainerThreads.clean(
-                () -> RedisLeases.open(servers(given, tls, context), given, context),
-                () -> InternalThreadLocalMap.getIfSet() != null,
-                FastThreadLocal::removeAll);
+                opening, () -> InternalThreadLocalMap.getIfSet() != null, FastThreadLocal::removeAll);
     }
 
     /** Nodes of the cluster; else the one server, or the one address that names all sentinels. */
@@ -177,7 +185,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
         String path = given.path().startsWith("/") ? given.path().substring(1) : given.path();
         RedisURI server = common(given, isSecure);
         given.userInfo().ifPresent(text -> server.setCredentialsProvider(credentials(text, given)));
-        switch (scheme) {
+        switch (scheme()) {
             case "redis-cluster" -> {
                 require(path.isEmpty(), given, "has a path; a cluster has no databases, so its URI has none");
                 return given.hosts().stream()
@@ -269,7 +277,7 @@ public sealed class RedisProviderFactory implements WriteLeaseProviderFactory {
                     .awaitUninterruptibly(Servers.END.toMillis());
         };
         RedisURI first = addresses.get(0);
-        if (scheme.equals("redis-cluster")) {
+        if (scheme().equals("redis-cluster")) {
             RedisClusterClient cluster = RedisClusterClient.create(resources, addresses);
             cluster.setOptions(options(first.getTimeout()));
             return new Servers(cluster, first, context, () -> end.accept(cluster));

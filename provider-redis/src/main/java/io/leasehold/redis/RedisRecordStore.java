@@ -3,6 +3,7 @@ package io.leasehold.redis;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
@@ -13,11 +14,13 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.redis.RedisProviderFactory.ServerClock;
 import io.leasehold.redis.Server.Answer;
 import io.leasehold.redis.Server.Call;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.LeaseRules.Moment;
@@ -40,7 +43,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -123,7 +125,11 @@ final class RedisRecordStore implements RecordStore {
     private static final String NO_VERSION = "?";
     private static final Pattern HEAD = Pattern.compile("(?<version>\\S+) (?<server>\\S*) (?<time>\\d{1,18}) ");
     private static final int LONGEST_HEAD = 200;
-    private static final Duration RETRY = Duration.ofMillis(50);
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(25);
+
+    /** Short, because heartbeats wait for the end of a failover here. */
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
+
     private static final int NAMES_A_STEP = 500;
 
     private final Servers servers;
@@ -358,6 +364,7 @@ final class RedisRecordStore implements RecordStore {
 
     /** Repeats a request only as long as it has surely changed nothing. */
     private <T> T ask(String key, Deadline deadline, Request<T> request) throws InterruptedException {
+        Backoff backoff = Backoff.withJitter(FIRST_PAUSE, LONGEST_PAUSE);
         while (true) {
             Server server = servers.of(name(key));
             try {
@@ -366,12 +373,9 @@ final class RedisRecordStore implements RecordStore {
                 if (e.isWorthAnotherTry()) {
                     servers.lookAgain();
                 }
-                if (!e.isWorthAnotherTry()
-                        || deadline.left().compareTo(RETRY.multipliedBy(2))
-                                < 0) { // a try that is cut off would hide the cause
+                if (!e.isWorthAnotherTry() || !backoff.sleepWithin(deadline)) {
                     throw e.about(key);
                 }
-                TimeUnit.NANOSECONDS.sleep(RETRY.toNanos());
             }
         }
     }
@@ -547,8 +551,14 @@ final class RedisRecordStore implements RecordStore {
     }
 
     @Override
-    public boolean hasOneLife() {
-        return !servers.isCluster();
+    public StoreFeatures features(StoreFeatures declared) {
+        StoreFeatures.Builder live = declared.toBuilder().oneServer(!servers.isCluster());
+        if (believesClock) {
+            live.without(
+                    Capability.CLOCK_FREE_EXPIRY,
+                    "the server's clock tells a new contender how old a lease is, unless server-clock=ignored");
+        }
+        return live.build();
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.Deadline;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
@@ -33,14 +32,12 @@ final class ServerSettings {
     private static final Duration BESIDE_REQUESTS = Duration.ofSeconds(5);
 
     private final Servers servers;
-    private final RecordStoreProvider provider;
     private final ProviderContext context;
     private final Map<Server, Facts> known = new ConcurrentHashMap<>();
     private final Map<Server, Long> askedNanos = new ConcurrentHashMap<>();
 
-    ServerSettings(Servers servers, RecordStoreProvider provider, ProviderContext context) {
+    ServerSettings(Servers servers, ProviderContext context) {
         this.servers = servers;
-        this.provider = provider;
         this.context = context;
     }
 
@@ -55,7 +52,7 @@ final class ServerSettings {
             learn(server, facts);
         }
         if (!haveReplicas()) { // only now: each failover leaves the new master alone for a moment
-            provider.withdraw(Capability.SURVIVES_FAILOVER, "the server has no replica");
+            context.withdrawn(Capability.SURVIVES_FAILOVER, "the server has no replica");
         }
     }
 
@@ -122,7 +119,7 @@ final class ServerSettings {
         follow(Capability.SURVIVES_RESTART, Facts::lossAtRestart);
         follow(Capability.SURVIVES_POWER_LOSS, Facts::lossWithPower);
         if (haveReplicas()) {
-            provider.restore(Capability.SURVIVES_FAILOVER);
+            context.restored(Capability.SURVIVES_FAILOVER);
         }
     }
 
@@ -130,7 +127,7 @@ final class ServerSettings {
         ofMasters()
                 .flatMap(facts -> loss.apply(facts).stream())
                 .findFirst()
-                .ifPresentOrElse(reason -> provider.withdraw(capability, reason), () -> provider.restore(capability));
+                .ifPresentOrElse(reason -> context.withdrawn(capability, reason), () -> context.restored(capability));
     }
 
     private boolean haveReplicas() {
