@@ -1,6 +1,8 @@
 package io.leasehold.tck;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.leasehold.Durations;
@@ -9,11 +11,13 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.tck.FaultProxy.Direction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /** The part of group 10 that is about a back end that works badly, but works. These rules use the default ttl, as most applications do. */
@@ -24,6 +28,10 @@ interface AvailabilityRules {
 
     /** The peers have to notice that a member is gone, and may have to elect a leader. */
     Duration TIME_TO_AVOID_A_MEMBER = Duration.ofSeconds(10);
+
+    Duration TIME_TO_RECONNECT = Duration.ofSeconds(15);
+
+    int REQUESTS_OF_A_FIRST_GRANT = 4;
 
     /** One client has a single lease, and another one has so many that they share their heartbeats. */
     @LeaseRule(id = "10.8")
@@ -123,6 +131,47 @@ interface AvailabilityRules {
                     .isLessThan(TIME_TO_AVOID_A_MEMBER);
         }
         granted.forEach(KitClient::release);
+    }
+
+    /** The answers that a call gets are lost one by one, each with its connection. Only the write of a grant may then stay in doubt. */
+    @LeaseRule(id = "10.10")
+    @ShortRun
+    @Lane.WholeServer
+    default void r10_10_readsAndHarmlessWritesAreRepeated(Kit kit, String key) throws InterruptedException {
+        FaultProxy proxy = kit.fixture().proxy();
+        kit.useRealTime();
+        KitClient client = kit.client("caller");
+        client.release(client.grant(key));
+        int lost = 0;
+        try {
+            ChosenMessage ofRead = proxy.drop(Direction.TO_CLIENT, any -> true);
+            assertThatCode(() -> assertThat(client.provider().inspect(key, TIME_TO_RECONNECT))
+                            .isPresent())
+                    .as("an inspect whose connection broke once")
+                    .doesNotThrowAnyException();
+            lost += ofRead.await(Duration.ZERO) ? 1 : 0;
+            for (int nth = 1; nth <= REQUESTS_OF_A_FIRST_GRANT; nth++) {
+                proxy.heal();
+                AtomicInteger toPass = new AtomicInteger(nth);
+                ChosenMessage chosen = proxy.drop(Direction.TO_CLIENT, any -> toPass.decrementAndGet() == 0);
+                AcquireRequest request = client.request(kit.key("new-" + nth), 0);
+                Throwable failure =
+                        catchThrowable(() -> assertThat(client.provider().acquire(request, TIME_TO_RECONNECT))
+                                .isNotNull());
+                if (!(failure instanceof LeaseOutcomeUnknownException)) {
+                    assertThat(failure)
+                            .as("the acquire of a new key whose connection broke once, at answer %d", nth)
+                            .isNull();
+                }
+                toPass.set(0);
+                lost += chosen.await(Duration.ZERO) ? 1 : 0;
+            }
+        } finally {
+            proxy.heal();
+        }
+        assertThat(lost)
+                .as("the control: answers that the fixture's proxy has dropped")
+                .isPositive();
     }
 
     private static int heartbeats(KitClient holder, Lease lease) {

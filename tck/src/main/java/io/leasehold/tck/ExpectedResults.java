@@ -35,6 +35,9 @@ final class ExpectedResults {
     /** With the value "write", the page is written and not compared. */
     static final String MODE = "leasehold.tck.table";
 
+    /** A list or a page need not name these rules, so that those of the last release stay valid. */
+    private static final Set<String> NEW_RULES = Set.of("10.10");
+
     private static final Path USUAL = Path.of("docs", "tck");
 
     private final Class<?> test;
@@ -64,6 +67,8 @@ final class ExpectedResults {
                     .collect(Collectors.toSet());
             List<TckReport.Rule> rules = report.rules().stream()
                     .filter(rule -> !undecided.contains(rule.id()))
+                    .filter(rule -> !NEW_RULES.contains(rule.id())
+                            || listed.stream().anyMatch(line -> line.startsWith(rule.id() + " ")))
                     .toList();
             String expected = listed.stream()
                     .filter(line -> rules.stream().anyMatch(rule -> (line + " ").startsWith(rule.id() + " ")))
@@ -104,7 +109,9 @@ final class ExpectedResults {
         boolean isWritten = isWanted || committed.isEmpty();
         String page = page(
                 report,
-                rule -> isWritten || rule.outcome() != Outcome.PASSED || committed.contains("\n| " + rule.id() + " |"));
+                rule -> isWritten
+                        || (rule.outcome() != Outcome.PASSED && !NEW_RULES.contains(rule.id()))
+                        || committed.contains("\n| " + rule.id() + " |"));
         if (isWritten) {
             Files.writeString(file, page);
         }

@@ -37,7 +37,7 @@ public class StoreFixture implements LeaseProviderFixture {
 
     @Override
     public Optional<RecordStore> store(ProviderContext context) throws Exception {
-        return Optional.of(factory.connect(settings));
+        return Optional.of(factory.connect(settings, context));
     }
 
     /** Virtual, because only the clients' clocks decide. A store that says how old its records are needs {@link KitTime#real()}. */

@@ -187,7 +187,7 @@ public final class TckRun {
                 if (factory instanceof RecordStoreFactory stores
                         && (factory.scheme().equals(settings.scheme())
                                 || factory.aliases().contains(settings.scheme()))) {
-                    return Optional.of(stores.connect(settings));
+                    return Optional.of(stores.connect(settings, context));
                 }
             }
             return Optional.empty();

@@ -141,6 +141,13 @@ enum BrokenNetwork implements Mutant {
             return new WiredFixture(Duration.ofSeconds(1));
         }
     },
+    ONE_BROKEN_CONNECTION_FAILS_A_CALL(Catch.by("10.10", "whose connection broke once")) {
+        @Override
+        public LeaseProviderFixture fixture() {
+            return new WiredFixture(Duration.ofSeconds(10));
+        }
+    },
+
     ASKS_THE_MEMBERS_IN_TURN(Catch.by("10.9", "8 new keys in a row while member-0 is isolated")) {
         @Override
         public MemoryBackEnd backEnd(LeaseClock clock) {
