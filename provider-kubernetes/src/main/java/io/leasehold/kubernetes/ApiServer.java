@@ -18,7 +18,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Sends requests to the API server. It repeats a write only if the server has throttled it, and so not applied it. Thread-safe. */
+/**
+ * Sends requests to the API server. It repeats a write only if the server has throttled it, and so not applied it. Thread-safe.
+ *
+ * <p>A healthy server ends connections of HTTP/2 with GOAWAY, to spread its load. Before Java 17.0.17 and 21.0.8, that fails all requests under way, whether
+ * they were applied or not. So only those use HTTP/2 that can bear it, see {@link Kind}.
+ */
 final class ApiServer implements AutoCloseable {
 
     /** This part of its timeout is left for the last try of a throttled request. */
@@ -33,18 +38,28 @@ final class ApiServer implements AutoCloseable {
     private final Supplier<String> token;
     private final Connections connections;
 
+    /** What it costs to lose the answer to a request. */
+    enum Kind {
+        /** Changes nothing, so it is sent again if its connection breaks. */
+        READ,
+        /** The next one follows soon. It needs HTTP/2 all the same, because on a slow server it has no time for a handshake. */
+        HEARTBEAT,
+        /** Its caller would not know the outcome. It takes a connection of HTTP/1.1, which the server ends only after an answer. */
+        WRITE
+    }
+
     /**
      * What is sent.
      *
      * @param path with its query, encoded
      */
-    record Request(String method, String path, Optional<JsonNode> body) {
+    record Request(String method, String path, Optional<JsonNode> body, Kind kind) {
         static Request get(String path) {
-            return new Request("GET", path, Optional.empty());
+            return new Request("GET", path, Optional.empty(), Kind.READ);
         }
 
         static Request of(String method, String path, JsonNode body) {
-            return new Request(method, path, Optional.of(body));
+            return new Request(method, path, Optional.of(body), Kind.WRITE);
         }
     }
 
@@ -95,11 +110,12 @@ final class ApiServer implements AutoCloseable {
         if (!places.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
             throw deadline.timedOut("the wait behind " + MOST_UNDER_WAY + " requests to " + this);
         }
+        HttpClient.Version protocol = request.kind() == Kind.WRITE ? HttpClient.Version.HTTP_1_1 : version;
         try {
-            return exchange(request, version, deadline);
+            return exchange(request, protocol, deadline);
         } catch (IOException e) {
-            if (version == HttpClient.Version.HTTP_1_1
-                    || !request.method().equals("GET")
+            if (protocol == HttpClient.Version.HTTP_1_1
+                    || request.kind() != Kind.READ
                     || e instanceof HttpTimeoutException) {
                 throw e;
             }

@@ -10,6 +10,7 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
+import io.leasehold.kubernetes.ApiServer.Kind;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.spi.Pages;
@@ -24,13 +25,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps each record in a Lease. The version is the {@code resourceVersion}. Thread-safe. */
 final class KubernetesRecordStore implements RecordStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KubernetesProviderFactory.class);
 
     private static final int PAGE = 500;
 
@@ -42,7 +46,7 @@ final class KubernetesRecordStore implements RecordStore {
     private final LeaseWatch watch;
     private final ParallelRequests reads =
             new ParallelRequests(PARALLEL_READS, "leasehold-kubernetes-read", LeaseClock.system());
-    private final AtomicLong highestRevision = new AtomicLong(1);
+    private final Revisions revisions = new Revisions(LOG::warn);
     private final Transitions transitions = new Transitions();
 
     KubernetesRecordStore(ApiServer server) {
@@ -115,9 +119,13 @@ final class KubernetesRecordStore implements RecordStore {
         LeaseObject next = LeaseObject.of(key, expected, record);
         transitions.after(key, expected, record).ifPresent(next::countTransitions);
         JsonNode lease = next.json();
-        Request request = isNew ? Request.of("POST", server.leases(), lease) : Request.of("PATCH", pathOf(key), lease);
+        // a contender's write to a session keeps its age, and is no heartbeat
+        boolean isHeartbeat = new Write(key, expected, record).isHeartbeat() && !expected.keepsAge(record);
+        Request request = isNew
+                ? Request.of("POST", server.leases(), lease)
+                : new Request("PATCH", pathOf(key), Optional.of(lease), isHeartbeat ? Kind.HEARTBEAT : Kind.WRITE);
         return leaseOf(server.send(request, within(timeout)), isNew ? "create" : "patch", key)
-                .map(written -> Written.as(written.version()))
+                .map(written -> Written.as(written.version().noting(record)))
                 .orElse(Written.REFUSED);
     }
 
@@ -144,7 +152,7 @@ final class KubernetesRecordStore implements RecordStore {
 
     private LeaseObject noted(JsonNode json) {
         LeaseObject lease = new LeaseObject(json);
-        highestRevision.accumulateAndGet(lease.revision(), Math::max);
+        revisions.note(lease.version().text());
         transitions.note(lease);
         return lease;
     }
@@ -159,7 +167,7 @@ final class KubernetesRecordStore implements RecordStore {
 
     @Override
     public long leastFirstGeneration() {
-        return highestRevision.get();
+        return revisions.highest();
     }
 
     /** Other electors would take a Lease whose {@code renewTime} stands still. */
@@ -187,7 +195,24 @@ final class KubernetesRecordStore implements RecordStore {
 
     @Override
     public List<String> advice(Duration timeout) throws InterruptedException {
-        return rights.advice(within(timeout));
+        Deadline deadline = within(timeout);
+        List<String> advice = new ArrayList<>(rights.advice(deadline));
+        Revisions.warningAbout(presentVersion(deadline)).ifPresent(advice::add);
+        return List.copyOf(advice);
+    }
+
+    /** A list has a version even if there is no Lease yet. Empty if this client may not list; then the advice names that verb. */
+    private String presentVersion(Deadline deadline) throws InterruptedException {
+        try {
+            Answer answer = server.send(Request.get(server.leases() + "?limit=1"), deadline);
+            return answer.isForbidden()
+                    ? ""
+                    : answer.require("list the Leases")
+                            .at("/metadata/resourceVersion")
+                            .asText();
+        } catch (IOException e) {
+            throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
+        }
     }
 
     @Override

@@ -97,12 +97,9 @@ record LeaseObject(JsonNode json) {
         return new Version(json.at("/metadata/resourceVersion").asText());
     }
 
-    /** The version as the number of the write among all writes of Leases; 0 if the server does not use numbers. */
+    /** The version as the number of the write among all writes of Leases; 0 if it is no number that a token can hold. */
     long revision() {
-        String text = version().text();
-        return !text.isEmpty() && text.length() <= 18 && text.chars().allMatch(digit -> digit >= '0' && digit <= '9')
-                ? Long.parseLong(text)
-                : 0;
+        return Revisions.parse(version().text()).orElse(0);
     }
 
     String key() {
@@ -132,10 +129,10 @@ record LeaseObject(JsonNode json) {
         LeaseRecord record = record(key);
         ElectorSpec spec = spec();
         if (annotation(RECORD).isPresent() && spec.repeats(record)) {
-            return new Stored(record, version());
+            return withVersion(record);
         }
         if (!spec.isHeld()) {
-            return new Stored(ElectorSpec.released(record), version());
+            return withVersion(ElectorSpec.released(record));
         }
         // the other elector has made the first grant, so it has to be above those of a deleted Lease
         LeaseRecord before = record.generation() > 0
@@ -144,7 +141,12 @@ record LeaseObject(JsonNode json) {
                         .term(Math.max(record.term(), lowestTerm))
                         .generation(Math.max(0, revision() - 1))
                         .build();
-        return new Stored(spec.held(before), version());
+        return withVersion(spec.held(before));
+    }
+
+    /** The note lets the next write tell whether it is a heartbeat. */
+    private Stored withVersion(LeaseRecord record) {
+        return new Stored(record, version().noting(record));
     }
 
     /** The same for a caller that cannot read the lowest term. It throws if that counts. */

@@ -20,7 +20,8 @@ record Pod(Map<String, String> environment, Path serviceAccount) {
         if (host.isEmpty()) {
             throw new IllegalArgumentException(
                     "'kubernetes:' without a host works in a pod, but KUBERNETES_SERVICE_HOST is not set;"
-                            + " needed: kubernetes://HOST:PORT/NAMESPACE?tls-ca=FILE&token-file=FILE");
+                            + " needed: kubernetes://HOST:PORT/NAMESPACE?tls-ca=FILE&token-file=FILE,"
+                            + " or run 'kubectl proxy' and use kubernetes://127.0.0.1:8001/NAMESPACE?tls=off");
         }
         return (host.contains(":") ? "[" + host + "]" : host) + ":"
                 + environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.leasehold.Capability;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
@@ -323,6 +324,32 @@ class KubernetesProviderTest {
         assertThat(patience.isOver())
                 .as("whether a client has waited for its timeout")
                 .isFalse();
+    }
+
+    @Test
+    void theFlowSchemaThatWeShipGivesHeartbeatsThePriorityOfLeaderElections() throws Exception {
+        String flowControl = "/apis/flowcontrol.apiserver.k8s.io/v1/";
+        String elections = cluster.require(Request.get(flowControl + "prioritylevelconfigurations/leader-election"))
+                .at("/metadata/uid")
+                .asText();
+        HttpClient http = httpClient();
+        HttpRequest patch = HttpRequest.newBuilder(
+                        URI.create("https://127.0.0.1:" + cluster.address().getPort() + namespace.pathOf("job")))
+                .header("Authorization", "Bearer " + Files.readString(namespace.token()))
+                .header("Content-Type", "application/merge-patch+json")
+                .method("PATCH", BodyPublishers.ofString("{}"))
+                .build();
+        Callable<String> level = () -> http.send(patch, BodyHandlers.discarding())
+                .headers()
+                .firstValue("X-Kubernetes-PF-PriorityLevel-UID")
+                .orElseThrow();
+        assertThat(level.call()).isNotEqualTo(elections);
+
+        String schema = Files.readString(Path.of("deploy", "flow-schema.yaml"));
+        cluster.create(
+                flowControl + "flowschemas", new YAMLMapper().readTree(schema.replace("default", namespace.name)));
+
+        await().atMost(LONG).until(level, elections::equals);
     }
 
     @Test

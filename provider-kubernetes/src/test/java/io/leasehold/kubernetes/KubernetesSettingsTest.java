@@ -54,6 +54,7 @@ class KubernetesSettingsTest {
             delimiter = '|',
             value = {
                 "kubernetes: | KUBERNETES_SERVICE_HOST is not set",
+                "kubernetes:jobs | kubectl proxy",
                 "kubernetes://127.0.0.1:1,127.0.0.1:2 | several hosts",
                 "kubernetes://127.0.0.1:99999 | port up to 65535",
                 "kubernetes://127.0.0.1:1/Jobs | the namespace is 'Jobs'",

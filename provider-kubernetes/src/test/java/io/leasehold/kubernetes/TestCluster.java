@@ -40,9 +40,12 @@ final class TestCluster implements AutoCloseable {
     private final ServerProcess process;
     private final AtomicInteger namespaces = new AtomicInteger();
 
-    TestCluster(Path directory) {
+    /** The flags are those of {@code kube-apiserver}. */
+    TestCluster(Path directory, String... flags) {
         this.directory = directory;
-        RunningServer server = new KubernetesLauncher(directory).start();
+        RunningServer server = new KubernetesLauncher(directory)
+                .environment(Map.of("API_SERVER_FLAGS", String.join(" ", flags)))
+                .start();
         port = server.port();
         process = server.process();
     }
