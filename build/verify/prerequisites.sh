@@ -25,7 +25,7 @@ programs_of() {
   provider-etcd) [ -n "${LEASEHOLD_ETCD_URI:-}" ] || echo etcd kill ;;
   # gcc builds the libraries that step a server's clock and break its disk.
   provider-redis) [ -n "${LEASEHOLD_REDIS_URI:-}" ] || echo redis-server valkey-server gcc kill ;;
-  provider-jdbc) echo pg_ctl pgbouncer mariadbd mysqld kill ;;
+  provider-jdbc) echo pg_ctl pgbouncer pgpool mariadbd mysqld kill ;;
   provider-s3) echo minio kill ;;
   provider-kubernetes) echo kube-apiserver kubectl etcd openssl kill ;;
   provider-raft)
@@ -38,7 +38,7 @@ programs_of() {
   consumers) echo etcd redis-server minio nats-server kube-apiserver kubectl openssl ;;
   package) echo help2man mmdebstrap ;;
   documents) programs_of servers && echo ip curl ;;
-  release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer valkey-server nats-server help2man mmdebstrap ;;
+  release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer pgpool valkey-server nats-server help2man mmdebstrap ;;
   *) return 1 ;;
   esac
 }
@@ -52,6 +52,7 @@ package_of() {
   kill) echo procps ;;
   mariadbd) echo mariadb-server ;;
   pg_ctl) echo postgresql ;;
+  pgpool) echo pgpool2 ;;
   systemd-analyze) echo systemd ;;
   *) echo "$1" ;;
   esac

@@ -1,5 +1,5 @@
 /** Takes leases. An application also needs a module with a provider, such as {@code io.leasehold.redis}. */
-@SuppressWarnings("module") // the providers are compiled later
+@SuppressWarnings("module") // why: the modules that get an internal package are built later
 module io.leasehold {
     requires static transitive org.jspecify;
     requires transitive java.sql;
@@ -16,6 +16,8 @@ module io.leasehold {
     exports io.leasehold.recipe;
     exports io.leasehold.recordstore;
     exports io.leasehold.spi;
+    exports io.leasehold.internal.sql to
+            io.leasehold.jdbc;
 
     uses io.leasehold.LeaseClient.Builder;
     uses io.leasehold.spi.WriteLeaseProviderFactory;

@@ -93,7 +93,7 @@ final class FloorsTable {
             if (sql.isInnoDb()) { // elsewhere an update has waited for the table already
                 statement.setQueryTimeout(sql.timeoutSeconds());
             }
-            try (ResultSet none = statement.executeQuery("SELECT * FROM leasehold_gate WHERE 1 = 0")) {
+            try (ResultSet none = statement.executeQuery(sql.onPrimary("SELECT * FROM leasehold_gate WHERE 1 = 0"))) {
                 ResultSetMetaData columns = none.getMetaData();
                 for (int column = 1; column <= columns.getColumnCount(); column++) {
                     if (columns.getColumnName(column).equalsIgnoreCase(MARK)) {

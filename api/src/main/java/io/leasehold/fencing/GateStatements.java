@@ -1,5 +1,6 @@
 package io.leasehold.fencing;
 
+import io.leasehold.internal.sql.Pgpool;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -36,6 +37,11 @@ record GateStatements(Connection connection, int timeoutSeconds) {
         return product().equals("PostgreSQL") ? " FOR SHARE" : "";
     }
 
+    /** The statement in a form that Pgpool sends to no standby. */
+    String onPrimary(String sql) throws SQLException {
+        return product().equals("PostgreSQL") ? Pgpool.onPrimary(sql) : sql;
+    }
+
     /** SQL state class 23 is an integrity violation; SQLite's driver gives its own code and no state. */
     static boolean violatesConstraint(SQLException e) {
         String state = e.getSQLState();
@@ -50,7 +56,7 @@ record GateStatements(Connection connection, int timeoutSeconds) {
     }
 
     <T> T run(String sql, List<?> values, Execution<T> execution) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+        try (PreparedStatement statement = connection.prepareStatement(onPrimary(sql))) {
             for (int i = 0; i < values.size(); i++) {
                 statement.setObject(i + 1, values.get(i));
             }

@@ -8,6 +8,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.sql.UnsafeDatabases;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * A gate inside a database: checks and raises the token in the caller's own transaction, so that the check and the write are one
  * atomic step. Tried on H2, SQLite, PostgreSQL, MariaDB and MySQL. The table is made by {@link #createTable}. Its key needs a collation
  * that tells any two texts apart. With {@link #DDL}, it has none on MariaDB and MySQL; a key that meets the row of another one then gets an
- * {@link UnsafeBackendException}.
+ * {@link UnsafeBackendException}. So does each use of a database that only speaks the protocol of PostgreSQL or MySQL, such as CockroachDB or TiDB.
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
@@ -121,6 +122,7 @@ public final class JdbcFencingGate implements FencingGate {
      * @throws SQLException if the database refuses
      */
     public static void createTable(Connection connection) throws SQLException {
+        UnsafeDatabases.refuse(connection);
         try (Statement statement = connection.createStatement()) {
             if (new GateStatements(connection, 0).isInnoDb()) {
                 InnoDbGateTable.create(statement);
@@ -161,6 +163,7 @@ public final class JdbcFencingGate implements FencingGate {
     @Override
     public long prune(LeaseClient leases, String prefix) throws Exception {
         requireAutoCommit(connection);
+        UnsafeDatabases.refuse(connection);
         JdbcFencingGate gate = sql.timeoutSeconds() > 0 ? this : new JdbcFencingGate(connection, PRUNER_SECONDS);
         JdbcEntries entries = new JdbcEntries(gate.sql, gate);
         entries.requireOlderBuildsKeptOut();
@@ -187,7 +190,7 @@ public final class JdbcFencingGate implements FencingGate {
         if (writing) {
             throw GateCheck.reentered(fence);
         }
-        requireTransaction();
+        requireSafeTransaction();
         admit(fence);
         writing = true;
         try {
@@ -213,7 +216,7 @@ public final class JdbcFencingGate implements FencingGate {
      * @throws SQLException the database's own refusal: roll back; a repetition is safe
      */
     public void announce(Fence fence) throws SQLException {
-        requireTransaction();
+        requireSafeTransaction();
         admit(fence);
     }
 
@@ -226,7 +229,7 @@ public final class JdbcFencingGate implements FencingGate {
      * @throws SQLException the database's own refusal: roll back
      */
     public void confirm(Fence fence) throws SQLException {
-        requireTransaction();
+        requireSafeTransaction();
         String lock = sql.sharedLock();
         if (lock.isEmpty()) {
             boolean unused = sql.update(LOCK, fence.key());
@@ -239,10 +242,11 @@ public final class JdbcFencingGate implements FencingGate {
         }
     }
 
-    private void requireTransaction() throws SQLException {
+    private void requireSafeTransaction() throws SQLException {
         if (connection.getAutoCommit()) {
             throw new UnsafeBackendException("auto-commit of the gate's connection", "on", "off");
         }
+        UnsafeDatabases.refuseUnlessAccepted(connection);
     }
 
     private void admit(Fence fence) throws SQLException {

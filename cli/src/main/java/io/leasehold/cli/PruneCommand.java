@@ -89,6 +89,9 @@ final class PruneCommand extends ProviderCommand {
         try {
             return JdbcFencingGate.on(database).prune(client, prefix);
         } catch (UnsafeBackendException notPrepared) {
+            if (!notPrepared.subject().equals("table leasehold_gate")) {
+                throw notPrepared;
+            }
             if (!mayEnable) {
                 throw new IllegalArgumentException(
                         "the table leasehold_gate is not prepared for pruning; upgrade all its writers, and then add --enable",

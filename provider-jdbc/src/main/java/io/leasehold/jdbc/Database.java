@@ -1,6 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.sql.Pgpool;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -65,9 +66,18 @@ enum Database {
         };
     }
 
-    /** A condition for a server that is no primary and still lets administrators write. */
+    /** A condition for a server that is no primary. MySQL still lets administrators write there, and a proxy may send only the reads there. */
     String readOnly() {
-        return this == MYSQL ? "concat(@@read_only) not in ('0', 'OFF')" : "1 = 0";
+        return switch (this) {
+            case POSTGRESQL -> "pg_is_in_recovery()";
+            case MYSQL -> "concat(@@read_only) not in ('0', 'OFF')";
+            case H2 -> "1 = 0";
+        };
+    }
+
+    /** The statements in the form that a proxy sends to the primary, as far as one is known. */
+    String onPrimary(String statements) {
+        return this == POSTGRESQL ? Pgpool.onPrimary(statements) : statements;
     }
 
     /** Whether records travel as bytes, because the connection's character set may lack characters. */

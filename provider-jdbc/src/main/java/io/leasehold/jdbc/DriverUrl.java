@@ -25,6 +25,7 @@ final class DriverUrl implements Connections.Source {
     private final String shown;
 
     private final String base;
+    private final PrimaryFinder primary = new PrimaryFinder();
     private volatile List<Reading> readings;
 
     /** What a driver is given. */
@@ -33,7 +34,7 @@ final class DriverUrl implements Connections.Source {
         Connection connect() throws SQLException {
             Properties all = new Properties();
             defaults().forEach((name, value) -> {
-                if (!url.matches("(?s).*[?&]" + name + "=.*")) { // MySQL's driver lets properties win
+                if (!isInUrl(name)) { // MySQL's driver lets properties win
                     all.put(name, value);
                 }
             });
@@ -41,9 +42,23 @@ final class DriverUrl implements Connections.Source {
             return DriverManager.getConnection(url, all);
         }
 
+        Reading with(String name, String value) {
+            Map<String, String> all = new HashMap<>(properties);
+            all.put(name, value);
+            return new Reading(url, all);
+        }
+
+        boolean sets(String name) {
+            return properties.containsKey(name) || isInUrl(name);
+        }
+
+        private boolean isInUrl(String name) {
+            return url.matches("(?s).*[?&]" + name + "=.*");
+        }
+
         private Map<String, String> defaults() {
             if (url.startsWith("jdbc:postgresql:")) {
-                return Map.of("connectTimeout", "10", "socketTimeout", "10", "targetServerType", "primary");
+                return Map.of("connectTimeout", "10", "socketTimeout", "10");
             }
             if (url.startsWith(
                     "jdbc:mysql:")) { // or the driver asks before each write whether the session is read-only
@@ -149,6 +164,9 @@ final class DriverUrl implements Connections.Source {
 
     private Connection connect(Reading reading) throws SQLException {
         try {
+            if (base.startsWith("jdbc:postgresql:") && !reading.sets(PrimaryFinder.SETTING)) {
+                return primary.connect(reading);
+            }
             if (!base.startsWith("jdbc:mysql:") || hasDriver(reading.url())) {
                 return reading.connect();
             }

@@ -7,6 +7,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.sql.UnsafeDatabases;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
@@ -116,7 +117,8 @@ public final class JdbcLeases implements ProviderBuilder {
      * Opens the provider, and creates the table if it is missing. Blocks for at most ten seconds in each of its few steps.
      *
      * @return a provider that the caller closes, after the clients that use it
-     * @throws UnsafeBackendException if the table is missing and cannot be created, or if {@code binlog_format} is {@code STATEMENT}
+     * @throws UnsafeBackendException if the table is missing and cannot be created, if {@code binlog_format} is {@code STATEMENT}, or if the
+     *     database only speaks the protocol of a supported one, as CockroachDB and TiDB do
      * @throws LeaseUnavailableException if the database does not answer
      */
     @Override
@@ -193,6 +195,7 @@ public final class JdbcLeases implements ProviderBuilder {
 
     private Database examine(Connection connection, ConnectionSupply supply) throws SQLException {
         Database kind = Database.named(connection.getMetaData().getDatabaseProductName());
+        UnsafeDatabases.refuse(connection);
         kind.requireSafeReplication(connection);
         if (isPool) {
             supply.probe(); // now, because the application may soon use the whole pool

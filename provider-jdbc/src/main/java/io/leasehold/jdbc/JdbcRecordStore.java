@@ -326,7 +326,8 @@ final class JdbcRecordStore implements RecordStore {
 
     private void requireWritable() throws SQLException {
         if (isReadOnly.getAndSet(false)) {
-            throw new SQLException("the server is read-only (read_only is on); leases need the primary", "25006");
+            String why = table.database() == Database.MYSQL ? "read_only is on" : "a standby has answered a read";
+            throw new SQLException("the server is read-only (" + why + "); leases need the primary", "25006");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.Pgpool;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -66,7 +67,7 @@ final class Pooler {
 
     private static int process(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("select pg_backend_pid()")) {
+                ResultSet row = statement.executeQuery(Pgpool.onPrimary("select pg_backend_pid()"))) {
             row.next();
             return row.getInt(1);
         }

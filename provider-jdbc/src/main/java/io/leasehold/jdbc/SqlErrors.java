@@ -76,7 +76,7 @@ final class SqlErrors {
     /** The driver's message, and what it leaves out. */
     static String describe(SQLException e) {
         String message = String.valueOf(e.getMessage());
-        if (message.contains("targetServerType")) {
+        if (message.contains(PrimaryFinder.SETTING)) {
             return message + " (each server that answers is read-only)";
         }
         Throwable cause = e.getCause();

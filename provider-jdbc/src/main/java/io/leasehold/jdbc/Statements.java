@@ -21,7 +21,7 @@ final class Statements {
 
     /** Completes the text as {@link Table#sql} does, and sets the values. The caller closes the statement. */
     PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
-        PreparedStatement statement = connection.prepareStatement(completed.computeIfAbsent(sql, table::sql));
+        PreparedStatement statement = connection.prepareStatement(completed.computeIfAbsent(sql, this::complete));
         if (sharesSessions) {
             Pooler.leaveUnprepared(statement);
         }
@@ -29,5 +29,9 @@ final class Statements {
             statement.setObject(i + 1, values[i]);
         }
         return statement;
+    }
+
+    private String complete(String sql) {
+        return table.database().onPrimary(table.sql(sql));
     }
 }

@@ -34,7 +34,7 @@ record Table(Database database, String name, String quoted, boolean tellsStart) 
     static Table require(Connection connection, String name) throws SQLException {
         Database database = Database.named(connection.getMetaData().getDatabaseProductName());
         try (Statement statement = connection.createStatement()) {
-            boolean tellsStart = works(statement, "select " + database.start);
+            boolean tellsStart = works(statement, database.onPrimary("select " + database.start));
             Table table = new Table(database, name, quoted(name, statement, connection.getMetaData()), tellsStart);
             if (!works(statement, table.look())) {
                 table.create(statement);
@@ -73,7 +73,7 @@ record Table(Database database, String name, String quoted, boolean tellsStart) 
     }
 
     private String look() {
-        return sql("select version, record, name, written, server from leasehold where name = ''");
+        return database.onPrimary(sql("select version, record, name, written, server from leasehold where name = ''"));
     }
 
     private void create(Statement statement) throws SQLException {

@@ -3,6 +3,7 @@ package io.leasehold.jdbc;
 import io.leasehold.servers.InnoDbLauncher;
 import io.leasehold.servers.Launcher;
 import io.leasehold.servers.PgBouncerLauncher;
+import io.leasehold.servers.PgpoolLauncher;
 import io.leasehold.servers.PostgresLauncher;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
@@ -37,6 +38,11 @@ record SqlServer(ServerProcess process, int port, String form) implements AutoCl
     /** Stands before a server of PostgreSQL. */
     static SqlServer pgBouncer(Path directory, SqlServer server, String mode) {
         return start(new PgBouncerLauncher(directory, server.port(), mode));
+    }
+
+    /** Sends to the standby whatever it may. */
+    static SqlServer pgpool(Path directory, SqlServer primary, SqlServer standby) {
+        return start(new PgpoolLauncher(directory, primary.port(), standby.port()));
     }
 
     /** As {@link #postgres}. */

@@ -37,7 +37,7 @@ enum SqlKind {
     private static final Set<String> HARMLESS = words(
             "select from join on using where and or not in exists any all as by having over filter"
                     + " union except intersect values when then else distinct lateral limit offset count sum min max avg coalesce nullif cast"
-                    + " lower upper length concat substring trim round abs extract now date date_trunc row_number rank varchar char numeric decimal");
+                    + " lower upper length concat substring trim round abs extract now date date_trunc row_number rank varchar char numeric decimal version");
 
     private static Set<String> words(String text) {
         return Set.of(text.split(" "));

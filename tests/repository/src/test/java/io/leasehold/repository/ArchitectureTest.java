@@ -34,6 +34,7 @@ class ArchitectureTest {
     private static final String CLIENT = "io.leasehold.client";
     private static final String RECIPE = "io.leasehold.recipe";
     private static final String FENCING = "io.leasehold.fencing";
+    private static final String SQL = "io.leasehold.internal.sql";
     private static final String TESTING = "io.leasehold.testing";
     private static final String HISTORY = "io.leasehold.history";
     private static final String RECORD_STORE = "io.leasehold.recordstore";
@@ -64,7 +65,8 @@ class ArchitectureTest {
         ARROWS.put(SPI, List.of(INTERNAL, ROOT));
         ARROWS.put(CLIENT, List.of(ROOT, SPI));
         ARROWS.put(RECIPE, List.of(ROOT, SPI, CLIENT));
-        ARROWS.put(FENCING, List.of(ROOT));
+        ARROWS.put(SQL, List.of(ROOT));
+        ARROWS.put(FENCING, List.of(ROOT, SQL));
         ARROWS.put(TESTING, List.of(ROOT, SPI, CLIENT, RECORD_STORE));
         ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
         ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));
@@ -73,7 +75,7 @@ class ArchitectureTest {
         ARROWS.put(ZOOKEEPER, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(DYNAMODB, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
         ARROWS.put(REDIS, List.of(ROOT, SPI, RECORD_STORE));
-        ARROWS.put(JDBC, List.of(ROOT, SPI, RECORD_STORE));
+        ARROWS.put(JDBC, List.of(ROOT, SPI, SQL, RECORD_STORE));
         ARROWS.put(S3, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
         ARROWS.put(KUBERNETES, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
         ARROWS.put(RAFT, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
@@ -187,6 +189,7 @@ class ArchitectureTest {
                         andBelow(CLIENT),
                         andBelow(RECIPE),
                         andBelow(FENCING),
+                        SQL,
                         andBelow(TESTING),
                         RECORD_STORE)
                 .should()

@@ -1,5 +1,6 @@
 package io.leasehold.spring.boot;
 
+import io.leasehold.UnsafeBackendException;
 import io.leasehold.fencing.JdbcFencingGate;
 import io.leasehold.spring.FencedTransactions;
 import java.sql.Connection;
@@ -44,6 +45,8 @@ class FencedTransactionsConfiguration {
     private static void createTable(DataSource database) {
         try {
             askForTable(database);
+        } catch (UnsafeBackendException e) { // the application may never write to this database under a lease
+            LOG.warn("a data source cannot have a gate, so writes to it under a lease fail: {}", e.getMessage());
         } catch (SQLException first) {
             try {
                 askForTable(database);
