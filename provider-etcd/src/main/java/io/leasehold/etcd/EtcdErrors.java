@@ -31,6 +31,7 @@ import javax.net.ssl.SSLHandshakeException;
 final class EtcdErrors {
 
     private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
+    private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
     private static final String TOO_MANY_OPERATIONS = "etcdserver: too many operations in txn request";
     private static final String INVALID_TOKEN = "etcdserver: invalid auth token";
     private static final String OLD_TOKEN = "etcdserver: revision of auth store is old";
@@ -50,7 +51,7 @@ final class EtcdErrors {
     private static final Set<String> REFUSALS = Set.of(
             NO_LEADER,
             "etcdserver: too many requests",
-            "etcdserver: mvcc: database space exceeded",
+            NO_SPACE,
             "etcdserver: request is too large",
             TOO_MANY_OPERATIONS,
             "etcdserver: duplicate key given in txn request",
@@ -93,7 +94,14 @@ final class EtcdErrors {
                 .filter(LeaseException.class::isInstance)
                 .map(LeaseException.class::cast)
                 .findFirst()
-                .orElseGet(() -> new LeaseUnavailableException(what + " failed: " + describe(failure), failure));
+                .orElseGet(() ->
+                        new LeaseUnavailableException(what + " failed: " + describe(failure) + hint(failure), failure));
+    }
+
+    private static String hint(Throwable failure) {
+        return hasStatus(failure, status -> text(status).equals(NO_SPACE))
+                ? "; etcd has reached its quota, and 'leasehold doctor' names the cure"
+                : "";
     }
 
     /** The status and what is behind it. The driver's texts hold no credentials and no values. */

@@ -30,6 +30,7 @@ import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -317,23 +318,28 @@ final class EtcdRecordStore implements RecordStore {
         });
     }
 
-    /** Says when the history of the leases that are held now reaches the quota, unless etcd compacts it. */
+    /** Warns of a database that is almost full or full, and of a history that nobody compacts. */
     @Override
     public List<String> advice(Duration timeout) throws InterruptedException {
-        long start = clock.nanoTime();
+        Deadline deadline = new Deadline(timeout, clock);
+        Quota.Usage usage = found.quota().usage(timeout.dividedBy(2));
+        List<String> advice = new ArrayList<>(usage.warning().stream().toList());
+        if (!usage.willBeCompacted() && isHistoryWhole(deadline.left())) {
+            DoubleAdder growth = new DoubleAdder();
+            entries("", false, deadline.left(), entry -> Optional.of(bytesPerSecond(entry)))
+                    .forEachRemaining(growth::add);
+            advice.add("etcd has not compacted its history yet, and each heartbeat adds to it. "
+                    + usage.forecast(growth.sum()) + "Set --auto-compaction-retention=1h.");
+        }
+        return List.copyOf(advice);
+    }
+
+    private boolean isHistoryWhole(Duration timeout) throws InterruptedException {
         try {
-            if (!found.quota().isHistoryWhole(timeout)) {
-                return List.of();
-            }
+            return found.quota().isHistoryWhole(timeout);
         } catch (ExecutionException | TimeoutException e) {
             throw EtcdErrors.ofRead("asking etcd for its history", e);
         }
-        Duration left = timeout.minusNanos(clock.nanoTime() - start);
-        DoubleAdder growth = new DoubleAdder();
-        entries("", false, left, entry -> Optional.of(bytesPerSecond(entry))).forEachRemaining(growth::add);
-        return List.of("etcd has not compacted its history yet, and each heartbeat adds to it. "
-                + found.quota().forecast(growth.sum(), timeout.minusNanos(clock.nanoTime() - start))
-                + "Set --auto-compaction-retention=1h.");
     }
 
     /** Returns what heartbeats of a record add to the history; 0 if it gets none or cannot be read. */

@@ -1,10 +1,7 @@
 package io.leasehold.etcd;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.cluster.Member;
-import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
@@ -13,11 +10,7 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.etcd.EtcdConnection.Sent;
 import io.leasehold.spi.Deadline;
-import java.io.IOException;
-import java.io.InputStream;
 import java.lang.module.ModuleDescriptor.Version;
-import java.net.URI;
-import java.net.URLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,7 +23,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -275,112 +267,6 @@ final class EtcdServer {
                             .map(fault -> fault.in(version)))
                     .collect(Collectors.joining("; "));
             return Optional.of(all).filter(text -> !text.isEmpty());
-        }
-    }
-
-    /**
-     * Says when the history of heartbeats fills the database of etcd. Each heartbeat adds a revision, and by default etcd keeps all of them.
-     * When the quota is reached, etcd refuses writes: nobody can acquire a lease.
-     *
-     * @param probe a key that the client may read
-     * @param targets the members, each in jetcd's form
-     * @param tls for their metrics
-     */
-    record Quota(EtcdConnection connection, ByteSequence probe, List<String> targets, Optional<SSLContext> tls) {
-
-        /** etcd's own default, for members that do not tell their quota. */
-        private static final long DEFAULT_BYTES = 2L << 30;
-
-        private static final String METRIC = "etcd_server_quota_backend_bytes ";
-
-        /** Tells whether nothing was ever compacted: then the first revision can still be read. */
-        boolean isHistoryWhole(Duration timeout) throws InterruptedException, ExecutionException, TimeoutException {
-            GetOption first = GetOption.builder()
-                    .withRevision(1)
-                    .withCountOnly(true)
-                    .withSerializable(true)
-                    .build();
-            try {
-                GetResponse unused = connection.read(client -> client.get(probe, first), timeout);
-                return true;
-            } catch (ExecutionException e) {
-                if (EtcdErrors.isCompacted(e)) {
-                    return false;
-                }
-                throw e;
-            }
-        }
-
-        /**
-         * Says in words when the fullest member is full, if its database grows by so many bytes a second. Each member gets its share of the
-         * timeout, so one that is down does not matter.
-         *
-         * @return empty if nothing grows or no member answers
-         */
-        String forecast(double bytesPerSecond, Duration timeout) throws InterruptedException {
-            Duration share =
-                    timeout.dividedBy(3L * Math.max(1, targets.size())); // status, connection to the metrics, metrics
-            long quota = DEFAULT_BYTES;
-            double seconds = Double.POSITIVE_INFINITY;
-            for (String target : targets) {
-                try {
-                    long size = connection
-                            .sendToMember(client -> client.status(target))
-                            .answer(Members.after(share))
-                            .getDbSize();
-                    long limit = limitOf(target, share);
-                    double left = Math.max(0, limit - size) / bytesPerSecond;
-                    if (left < seconds) {
-                        seconds = left;
-                        quota = limit;
-                    }
-                } catch (ExecutionException | TimeoutException e) {
-                    LOG.debug("{} does not tell the size of its database", target, e);
-                }
-            }
-            return Double.isInfinite(seconds)
-                    ? ""
-                    : "At this rate the quota of " + size(quota) + " is reached in " + time(seconds) + ". ";
-        }
-
-        /** Only the metrics tell it; the status does from etcd 3.6 on. */
-        private long limitOf(String target, Duration timeout) {
-            String address = (tls.isPresent() ? "https:/" : "http:/")
-                    + URI.create(target).getPath() + "/metrics";
-            try {
-                URLConnection metrics = URI.create(address).toURL().openConnection();
-                int millis = (int) Math.max(1, Math.min(timeout.toMillis(), Integer.MAX_VALUE)); // zero means no limit
-                metrics.setConnectTimeout(millis);
-                metrics.setReadTimeout(millis);
-                if (metrics instanceof HttpsURLConnection https) {
-                    https.setSSLSocketFactory(tls.orElseThrow().getSocketFactory());
-                }
-                try (InputStream text = metrics.getInputStream()) {
-                    return new String(text.readAllBytes(), UTF_8)
-                            .lines()
-                            .filter(line -> line.startsWith(METRIC))
-                            .map(line -> (long) Double.parseDouble(line.substring(METRIC.length())))
-                            .findFirst()
-                            .orElse(DEFAULT_BYTES);
-                }
-            } catch (IOException e) {
-                LOG.debug("{} does not tell its quota", target, e);
-                return DEFAULT_BYTES;
-            }
-        }
-
-        /** Such as 2 GB or 64 MB. */
-        private static String size(long bytes) {
-            return bytes % (1L << 30) == 0 ? (bytes >> 30) + " GB" : (bytes >> 20) + " MB";
-        }
-
-        /** Such as 12 days, 5 hours or 0 minutes. */
-        private static String time(double seconds) {
-            long minutes = (long) (seconds / 60);
-            if (minutes < 120) {
-                return minutes + " minutes";
-            }
-            return minutes < 48 * 60 ? minutes / 60 + " hours" : minutes / (24 * 60) + " days";
         }
     }
 }

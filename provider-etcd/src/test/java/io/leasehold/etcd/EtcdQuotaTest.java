@@ -1,11 +1,15 @@
 package io.leasehold.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.maintenance.AlarmMember;
+import io.etcd.jetcd.options.CompactOption;
 import io.leasehold.HolderId;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
@@ -44,6 +48,7 @@ class EtcdQuotaTest {
     private static final Duration TTL = Duration.ofSeconds(15);
 
     private static final int LEASES = 7;
+    private static final int QUOTA = 4 << 20;
 
     @TempDir
     private Path directory;
@@ -56,10 +61,7 @@ class EtcdQuotaTest {
     void open() {
         // by default etcd commits every 100 ms, and then the speed of the machine decides how full its pages are
         node = EtcdNode.alone(
-                directory,
-                "--quota-backend-bytes=" + (4 << 20),
-                "--backend-batch-interval=1h",
-                "--backend-batch-limit=50");
+                directory, "--quota-backend-bytes=" + QUOTA, "--backend-batch-interval=1h", "--backend-batch-limit=50");
         client = EtcdData.client(node.address());
         provider = EtcdLeases.using(client).open();
     }
@@ -119,14 +121,100 @@ class EtcdQuotaTest {
     }
 
     @Test
+    void aDatabaseThatFillsUpAfterACompactionIsWarnedOfAndTheCureWorks() throws Exception {
+        grant("first");
+        compact();
+        while (databaseSize() < 0.8 * QUOTA) {
+            assertThat(advice()).isEmpty();
+            writeHistory();
+        }
+        assertThat(advice())
+                .singleElement()
+                .asString()
+                .containsPattern("takes [89]\\d % of its quota of 4 MB.*etcdctl defrag");
+
+        while (takesWrites()) {
+            writeHistory();
+        }
+        assertThatThrownBy(() -> grant("late")).hasMessageContainingAll("database space exceeded", "leasehold doctor");
+        compact();
+        String member = EtcdNode.http(node.address().getPort());
+        client.getMaintenanceClient().defragmentMember(member).get(30, TimeUnit.SECONDS);
+        assertThat(advice())
+                .as("the alarm outlasts its cause")
+                .singleElement()
+                .asString()
+                .containsSubsequence("NOSPACE", "etcdctl compact", "etcdctl defrag", "etcdctl alarm disarm");
+
+        for (AlarmMember alarm : client.getMaintenanceClient()
+                .listAlarms()
+                .get(30, TimeUnit.SECONDS)
+                .getAlarms()) {
+            client.getMaintenanceClient().alarmDisarm(alarm).get(30, TimeUnit.SECONDS);
+        }
+        assertThat(advice()).isEmpty();
+        grant("late");
+    }
+
+    private void compact() throws Exception {
+        ByteSequence any = new Namespace("leasehold").path("any");
+        long revision = client.getKVClient()
+                .get(any)
+                .get(30, TimeUnit.SECONDS)
+                .getHeader()
+                .getRevision();
+        client.getKVClient()
+                .compact(
+                        revision,
+                        CompactOption.builder().withCompactPhysical(true).build())
+                .get(30, TimeUnit.SECONDS);
+    }
+
+    private long databaseSize() throws Exception {
+        return client.getMaintenanceClient()
+                .statusMember(EtcdNode.http(node.address().getPort()))
+                .get(30, TimeUnit.SECONDS)
+                .getDbSize();
+    }
+
+    /** About 4 % of the quota, unless etcd refuses it. The size shows it afterwards, because etcd commits after 50 writes. */
+    private void writeHistory() throws Exception {
+        ByteSequence key = ByteSequence.from("other", StandardCharsets.UTF_8);
+        try {
+            for (int i = 0; i < 50; i++) {
+                client.getKVClient()
+                        .put(key, ByteSequence.from(new byte[3_000]))
+                        .get(30, TimeUnit.SECONDS);
+            }
+        } catch (ExecutionException e) {
+            assertThat(e).hasMessageContaining("database space exceeded");
+        }
+    }
+
+    @Test
+    void aNewClusterThatWillCompactNeedsNoChange(@TempDir Path other) throws Exception {
+        try (EtcdNode compacting = EtcdNode.alone(other, "--auto-compaction-retention=1h");
+                LeaseClient leases = LeaseClient.open(compacting.uri())) {
+            assertThat(leases.admin().advice(TIMEOUT)).isEmpty();
+        }
+    }
+
+    @Test
+    void aQuotaThatIsOffOrEvidentlyRaisedIsNoLimit() {
+        assertThat(Quota.quotaIn("", 1L << 30)).isEqualTo(2L << 30);
+        assertThat(Quota.quotaIn("", 3L << 30)).isEqualTo(Long.MAX_VALUE);
+        assertThat(Quota.quotaIn("etcd_server_quota_backend_bytes -1", 0)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
     void aMemberThatIsDownDoesNotMatter() throws Exception {
         Settings settings = new Settings(ProviderSettings.parse(node.uri()));
         List<String> targets = List.of("ip:///127.0.0.1:1", settings.targets().get(0));
         try (EtcdConnection connection = EtcdConnection.to(settings, LeaseClock.system())) {
-            EtcdServer.Quota quota =
-                    new EtcdServer.Quota(connection, settings.namespace().path(""), targets, Optional.empty());
-            assertThat(quota.forecast(10, TIMEOUT)).matches("At this rate the quota of 4 MB is reached in 4 days\\. ");
-            assertThat(quota.forecast(0, TIMEOUT)).isEmpty();
+            Quota.Usage usage =
+                    new Quota(connection, settings.namespace().path(""), targets, Optional.empty()).usage(TIMEOUT);
+            assertThat(usage.forecast(10)).matches("At this rate the quota of 4 MB is reached in 4 days\\. ");
+            assertThat(usage.forecast(0)).isEmpty();
         }
     }
 
