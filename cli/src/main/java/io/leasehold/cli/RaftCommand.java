@@ -1,8 +1,5 @@
 package io.leasehold.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.raft.RaftGroup;
 import io.leasehold.raft.RaftMember;
@@ -13,12 +10,9 @@ import io.leasehold.raft.member.RaftNotReadyException;
 import io.leasehold.raft.member.RaftRepair;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.StreamSupport;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -79,24 +73,26 @@ final class RaftCommand {
             throws InterruptedException {
         try (RaftGroup group = option.open()) {
             long start = System.nanoTime();
-            boolean serves = serves(group);
-            GroupStatus status = GroupStatus.of(group.status(STATUS_TIMEOUT));
-            while (!(serves && status.isWhole())
+            GroupStatus status = ask(group);
+            while (!(status.serves() && status.isWhole())
                     && Duration.ofNanos(System.nanoTime() - start).compareTo(wait) < 0) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_EVERY_MILLIS);
-                serves = serves(group);
-                status = GroupStatus.of(group.status(STATUS_TIMEOUT));
+                status = ask(group);
             }
             if (json) {
                 status.members().forEach(console::json);
             } else {
                 console.table(status.table());
             }
-            if (!serves) {
-                throw new LeaseUnavailableException("the group cannot serve: no leader with a majority answers");
+            if (!status.serves()) {
+                throw new LeaseUnavailableException("the group cannot serve: " + status.obstacle());
             }
             return wait.isZero() || status.isWhole() ? ExitCode.OK : ExitCode.UNAVAILABLE;
         }
+    }
+
+    private static GroupStatus ask(RaftGroup group) throws InterruptedException {
+        return GroupStatus.ask(() -> serves(group), () -> group.status(STATUS_TIMEOUT));
     }
 
     /** A leader that has lost its majority goes on calling itself the leader for a while. A read needs the majority. */
@@ -106,84 +102,6 @@ final class RaftCommand {
             return true;
         } catch (LeaseUnavailableException e) {
             return false;
-        }
-    }
-
-    /** What all members said, each with its address. */
-    private record GroupStatus(List<ObjectNode> members) {
-
-        /** Under load, no member has applied every entry. */
-        private static final long MOST_BEHIND = 1_000;
-
-        static GroupStatus of(Map<String, String> answers) {
-            return new GroupStatus(answers.entrySet().stream()
-                    .map(answer -> read(answer.getValue()).put("address", answer.getKey()))
-                    .toList());
-        }
-
-        private static ObjectNode read(String answer) {
-            return answer.startsWith("{")
-                    ? (ObjectNode) Console.parseJson(answer)
-                    : JsonNodeFactory.instance.objectNode().put("state", "away").put("reason", answer);
-        }
-
-        /** Whether there is a leader, and all members that vote are ready. */
-        boolean isWhole() {
-            List<String> ready = members.stream()
-                    .filter(member -> member.path("ready").asBoolean(member.has("member"))) // 0.1.0 began to tell it
-                    .filter(member -> behind(member) <= MOST_BEHIND)
-                    .map(GroupStatus::voter)
-                    .toList();
-            return !voters().isEmpty() && ready.containsAll(voters());
-        }
-
-        private static String voter(JsonNode member) {
-            return member.path("member").asText() + "=" + member.path("address").asText();
-        }
-
-        /** As the leader says; empty if there is none. */
-        private List<String> voters() {
-            return members.stream()
-                    .filter(member -> member.path("state").asText().equals("leading"))
-                    .flatMap(
-                            leader -> StreamSupport.stream(leader.path("voters").spliterator(), false))
-                    .map(JsonNode::asText)
-                    .toList();
-        }
-
-        private long behind(JsonNode member) {
-            long newest = members.stream()
-                    .mapToLong(other -> other.path("appliedIndex").asLong())
-                    .max()
-                    .orElse(0);
-            return newest - member.path("appliedIndex").asLong();
-        }
-
-        List<List<String>> table() {
-            List<List<String>> table = new ArrayList<>();
-            table.add(List.of("MEMBER", "ADDRESS", "STATE", "BEHIND", "KEYS", "CERTIFICATE", "VERSION", ""));
-            List<String> voters = voters();
-            for (ObjectNode member : members) {
-                boolean answers = member.has("member");
-                boolean votes = voters.isEmpty()
-                        || voters.stream()
-                                .anyMatch(voter -> voter.endsWith(
-                                        "=" + member.path("address").asText()));
-                table.add(List.of(
-                        text(member, "member"),
-                        text(member, "address"),
-                        votes ? text(member, "state") : "no member",
-                        answers ? Long.toString(behind(member)) : "-",
-                        text(member, "keys"),
-                        text(member, "certificateExpires").replaceFirst("T.*", ""),
-                        text(member, "version"),
-                        member.path("reason").asText()));
-            }
-            return table;
-        }
-
-        private static String text(JsonNode member, String field) {
-            return member.path(field).asText("-");
         }
     }
 
