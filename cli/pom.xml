@@ -163,6 +163,17 @@
       <artifactId>leasehold-tests-servers</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the ZooKeeper server that a test starts. -->
+    <dependency>
+      <groupId>io.dropwizard.metrics</groupId>
+      <artifactId>metrics-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -5,6 +5,7 @@ import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
 import java.net.InetAddress;
@@ -42,7 +43,9 @@ import picocli.CommandLine.Parameters;
                   - The ttl is too short for the response times.
                   - Heartbeats got no answer.
                   - The clock of the server jumps, or runs too fast or too slowly.
-                  - etcd keeps its whole history, until its quota is reached.""",
+                  - etcd keeps its whole history, or is close to its quota.
+
+                If the provider grants no lease, the command prints what it knows of the cause, and fails with that error.""",
         footer = "  leasehold doctor --ttl 5s --require survives-restart redis://db1:6379")
 final class DoctorCommand extends ProviderCommand {
 
@@ -62,7 +65,8 @@ final class DoctorCommand extends ProviderCommand {
 
     @Option(names = "--require", paramLabel = "CAPABILITY", split = ",", description = """
                     A promise that the provider must keep, such as survives-power-loss. You may repeat this option. Default: \
-                    every promise that the provider keeps if its server is configured for it.""")
+                    every promise that a setting or a fault of the server breaks. A single server, or a default of Leasehold, is no \
+                    reason for a change.""")
     private List<Capability> required = List.of();
 
     private final ConcurrentLinkedQueue<Duration> heartbeats = new ConcurrentLinkedQueue<>();
@@ -73,7 +77,13 @@ final class DoctorCommand extends ProviderCommand {
         Arguments.requireAtLeast(SHORTEST_RUN, "--for", length);
         Measurement measured;
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
-            measured = measure(client);
+            List<String> advice = client.admin().advice(TIMEOUT); // before our own heartbeats count
+            try {
+                measured = measure(client, advice);
+            } catch (LeaseException e) {
+                printWithoutMeasurement(advice);
+                throw e;
+            }
         }
         Collection<Capability> promises = required.isEmpty() ? faults(measured.traits()) : required;
         Diagnosis diagnosis = new Diagnosis(measured, promises, ttl);
@@ -83,7 +93,7 @@ final class DoctorCommand extends ProviderCommand {
         } else {
             console.fields(diagnosis.lines());
             console.line("");
-            changes.forEach(change -> console.line("CHANGE  " + change));
+            changes.forEach(this::printChange);
             if (changes.isEmpty()) {
                 console.line("Nothing to change.");
             }
@@ -91,10 +101,23 @@ final class DoctorCommand extends ProviderCommand {
         return changes.isEmpty() ? ExitCode.OK : ExitCode.UNSAFE_PROVIDER;
     }
 
-    /** What the back end fails to give. A store that forgets no keys because nobody has asked it to is healthy. */
+    /** A server that refuses writes needs its advice most. */
+    private void printWithoutMeasurement(List<String> advice) {
+        if (!json) {
+            advice.forEach(this::printChange);
+        } else if (!advice.isEmpty()) {
+            console.json(Map.of("change", advice));
+        }
+    }
+
+    private void printChange(String change) {
+        console.line("CHANGE  " + change);
+    }
+
+    /** What the back end fails to give, although a healthy one of its kind would. */
     static List<Capability> faults(ProviderTraits traits) {
         return traits.withdrawn().entrySet().stream()
-                .filter(withdrawn -> !withdrawn.getValue().contains("set forget-keys=on"))
+                .filter(withdrawn -> !NormalLimits.include(withdrawn.getKey(), withdrawn.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -107,13 +130,12 @@ final class DoctorCommand extends ProviderCommand {
         }
     }
 
-    private Measurement measure(LeaseClient client) throws InterruptedException {
+    private Measurement measure(LeaseClient client, List<String> advice) throws InterruptedException {
         Duration period = Collections.max(List.of(length.dividedBy(100), Duration.ofMillis(50)));
         Duration leaseTtl =
                 Collections.max(List.of(client.traits().smallestTtl(), LeaseSpec.DEFAULT_TTL, period.multipliedBy(2)));
         LeaseSpec spec =
                 LeaseSpec.of("leasehold-doctor/" + hostName()).ttl(leaseTtl).heartbeatPeriod(period);
-        List<String> advice = client.admin().advice(TIMEOUT); // before our own heartbeats count
         List<Duration> reads = new ArrayList<>();
         ServerClock clock = new ServerClock();
         long start = System.nanoTime();
