@@ -22,7 +22,8 @@ import java.util.function.Supplier;
  * Sends requests to the API server. It repeats a write only if the server has throttled it, and so not applied it. Thread-safe.
  *
  * <p>A healthy server ends connections of HTTP/2 with GOAWAY, to spread its load. Before Java 17.0.17 and 21.0.8, that fails all requests under way, whether
- * they were applied or not. So only those use HTTP/2 that can bear it, see {@link Kind}.
+ * they were applied or not, and one that is just being sent can hang until its timeout. So requests use HTTP/1.1, whose connections end only after an
+ * answer. Heartbeats are the exception: they can bear a lost answer, but on a slow server they have no time for a handshake each.
  */
 final class ApiServer implements AutoCloseable {
 
@@ -38,28 +39,23 @@ final class ApiServer implements AutoCloseable {
     private final Supplier<String> token;
     private final Connections connections;
 
-    /** What it costs to lose the answer to a request. */
-    enum Kind {
-        /** Changes nothing, so it is sent again if its connection breaks. */
-        READ,
-        /** The next one follows soon. It needs HTTP/2 all the same, because on a slow server it has no time for a handshake. */
-        HEARTBEAT,
-        /** Its caller would not know the outcome. It takes a connection of HTTP/1.1, which the server ends only after an answer. */
-        WRITE
-    }
-
     /**
      * What is sent.
      *
      * @param path with its query, encoded
+     * @param isMultiplexed whether it takes the heartbeats' connection of HTTP/2, if there can be one
      */
-    record Request(String method, String path, Optional<JsonNode> body, Kind kind) {
+    record Request(String method, String path, Optional<JsonNode> body, boolean isMultiplexed) {
         static Request get(String path) {
-            return new Request("GET", path, Optional.empty(), Kind.READ);
+            return new Request("GET", path, Optional.empty(), false);
         }
 
         static Request of(String method, String path, JsonNode body) {
-            return new Request(method, path, Optional.of(body), Kind.WRITE);
+            return new Request(method, path, Optional.of(body), false);
+        }
+
+        Request multiplexed() {
+            return new Request(method, path, body, true);
         }
     }
 
@@ -110,12 +106,12 @@ final class ApiServer implements AutoCloseable {
         if (!places.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
             throw deadline.timedOut("the wait behind " + MOST_UNDER_WAY + " requests to " + this);
         }
-        HttpClient.Version protocol = request.kind() == Kind.WRITE ? HttpClient.Version.HTTP_1_1 : version;
+        HttpClient.Version protocol = request.isMultiplexed() ? version : HttpClient.Version.HTTP_1_1;
         try {
             return exchange(request, protocol, deadline);
         } catch (IOException e) {
             if (protocol == HttpClient.Version.HTTP_1_1
-                    || request.kind() != Kind.READ
+                    || !request.method().equals("GET")
                     || e instanceof HttpTimeoutException) {
                 throw e;
             }
@@ -142,7 +138,7 @@ final class ApiServer implements AutoCloseable {
      */
     Optional<Answer> watch(String path, Deadline opening, Events events) throws IOException, InterruptedException {
         try (Exchange exchange = connections.begin(true)) {
-            HttpResponse<Body> response = start(exchange, Request.get(path), version, opening);
+            HttpResponse<Body> response = start(exchange, Request.get(path), HttpClient.Version.HTTP_1_1, opening);
             if (response.statusCode() / 100 != 2) {
                 return Optional.of(Answer.of(response, response.body().rest(opening)));
             }

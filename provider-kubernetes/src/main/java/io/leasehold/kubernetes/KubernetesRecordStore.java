@@ -10,7 +10,6 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
-import io.leasehold.kubernetes.ApiServer.Kind;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.spi.Pages;
@@ -59,7 +58,9 @@ final class KubernetesRecordStore implements RecordStore {
     void open(Deadline deadline) throws InterruptedException {
         Answer answer = Retries.within(deadline.left(), failure -> !isUntrusted(failure), left -> {
             try {
-                Answer first = server.send(Request.get(pathOf(LeaseAdmin.CLEANUP)), within(left));
+                // multiplexed, so that the first heartbeat finds its connection open
+                Answer first =
+                        server.send(Request.get(pathOf(LeaseAdmin.CLEANUP)).multiplexed(), within(left));
                 if (first.mayPass()) {
                     JsonNode unused = first.require("read a Lease");
                 }
@@ -120,11 +121,10 @@ final class KubernetesRecordStore implements RecordStore {
         transitions.after(key, expected, record).ifPresent(next::countTransitions);
         JsonNode lease = next.json();
         // a contender's write to a session keeps its age, and is no heartbeat
-        boolean isHeartbeat = new Write(key, expected, record).isHeartbeat() && !expected.keepsAge(record);
-        Request request = isNew
-                ? Request.of("POST", server.leases(), lease)
-                : new Request("PATCH", pathOf(key), Optional.of(lease), isHeartbeat ? Kind.HEARTBEAT : Kind.WRITE);
-        return leaseOf(server.send(request, within(timeout)), isNew ? "create" : "patch", key)
+        boolean isHeartbeat = !isNew && new Write(key, expected, record).isHeartbeat() && !expected.keepsAge(record);
+        Request request = isNew ? Request.of("POST", server.leases(), lease) : Request.of("PATCH", pathOf(key), lease);
+        Answer answer = server.send(isHeartbeat ? request.multiplexed() : request, within(timeout));
+        return leaseOf(answer, isNew ? "create" : "patch", key)
                 .map(written -> Written.as(written.version().noting(record)))
                 .orElse(Written.REFUSED);
     }

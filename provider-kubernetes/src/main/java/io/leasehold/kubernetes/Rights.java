@@ -6,7 +6,6 @@ import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.kubernetes.ApiServer.Kind;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.DaemonThreads;
@@ -35,8 +34,6 @@ final class Rights implements AutoCloseable {
             Map.of(Capability.PUSH_WATCH, List.of("watch"), Capability.FORGETS_KEYS, List.of("list", "delete"));
     private static final List<String> OPTIONAL_VERBS = List.of("list", "watch", "delete");
     private static final List<String> ALL_VERBS = List.of("get", "create", "patch", "list", "watch", "delete");
-
-    private static final String REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -165,7 +162,8 @@ final class Rights implements AutoCloseable {
                 .put("group", "coordination.k8s.io")
                 .put("resource", "leases")
                 .put("verb", verb);
-        JsonNode answer = server.send(new Request("POST", REVIEWS, Optional.of(review), Kind.READ), deadline)
+        JsonNode answer = server.send(
+                        Request.of("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review), deadline)
                 .require("review a right");
         return answer.at("/status/allowed").asBoolean();
     }

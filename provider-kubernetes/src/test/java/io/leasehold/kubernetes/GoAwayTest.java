@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A healthy API server that ends the connection of every fiftieth request over HTTP/2. Each test meets that about ten times or more. */
+/** A healthy API server that ends the connection of every fiftieth request over HTTP/2. Each test sends a thousand requests or more. */
 @Tag("servers")
 @Tag("slow")
 class GoAwayTest {

@@ -11,6 +11,7 @@ import io.leasehold.Capability;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
@@ -245,16 +246,21 @@ class KubernetesProviderTest {
     }
 
     @Test
-    void moreCallersThanAConnectionHasStreamsAllGetAnAnswer() throws Exception {
+    void moreHeartbeatsThanAConnectionHasStreamsAllGetAnAnswerWithoutAHandshake() throws Exception {
         ExecutorService callers = Executors.newCachedThreadPool();
         try (FaultProxy proxy = FaultProxy.to(cluster.address());
                 RecordStore store = new KubernetesProviderFactory(TestCluster.NO_POD)
                         .connect(ProviderSettings.parse(namespace.uriThrough(proxy.address())))) {
             proxy.delay(FaultProxy.Direction.TO_CLIENT, Duration.ofMillis(300), Duration.ofMillis(300));
-            Callable<Boolean> read = () -> store.read("job", LONG).isEmpty();
-            assertThat(callers.invokeAll(Collections.nCopies(300, read)))
+            long afterOpening = proxy.connections();
+            LeaseRecord session = LeaseRecord.neverUsed(LeaseAdmin.SESSIONS + "missing");
+            Callable<Boolean> isRefused =
+                    () -> store.compareAndSet(session.key(), new RecordStore.Version("1"), session, LONG)
+                            .version()
+                            .isEmpty();
+            assertThat(callers.invokeAll(Collections.nCopies(300, isRefused)))
                     .allSatisfy(answer -> assertThat(answer.get()).isTrue());
-            assertThat(proxy.connections()).isEqualTo(1);
+            assertThat(proxy.connections()).isEqualTo(afterOpening).isEqualTo(2);
         } finally {
             callers.shutdownNow();
         }
