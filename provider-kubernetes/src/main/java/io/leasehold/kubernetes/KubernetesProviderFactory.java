@@ -2,13 +2,12 @@ package io.leasehold.kubernetes;
 
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
+import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.ProviderTraits;
-import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Tls;
 import io.leasehold.recordstore.RecordStore;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
 import io.leasehold.spi.Deadline;
@@ -22,10 +21,12 @@ import java.util.function.Function;
  */
 public final class KubernetesProviderFactory extends RecordStoreFactory {
 
-    private static final Setting<Duration> CONNECT_TIMEOUT =
-            Setting.duration("connect-timeout", Duration.ofSeconds(15), "How long opening may take.");
+    private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(Duration.ofSeconds(15));
 
-    private static final WaitBound UNTIL_NEXT_POLL = new WaitBound(Duration.ofSeconds(1), 0.6);
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(Capability.SURVIVES_RESTART, Capability.PUSH_WATCH, Capability.FORGETS_KEYS)
+            .repeatAfter(KubernetesRecordStore::mayPass)
+            .build();
 
     private final Function<ProviderSettings, ApiServer> servers;
 
@@ -42,13 +43,14 @@ public final class KubernetesProviderFactory extends RecordStoreFactory {
     }
 
     KubernetesProviderFactory(Function<ProviderSettings, ApiServer> servers) {
-        super("kubernetes", Capability.SURVIVES_RESTART, Capability.PUSH_WATCH, Capability.FORGETS_KEYS);
+        super("kubernetes", FEATURES);
         this.servers = servers;
     }
 
     @Override
-    public RecordStore connect(ProviderSettings settings) throws InterruptedException {
-        KubernetesRecordStore store = new KubernetesRecordStore(servers.apply(settings));
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) throws InterruptedException {
+        KubernetesRecordStore store = new KubernetesRecordStore(
+                servers.apply(settings), settings.get(ReadCosts.MAX_CHECKS_PER_SECOND), context);
         try {
             store.open(new Deadline(settings.get(CONNECT_TIMEOUT), LeaseClock.system()));
             return store;
@@ -56,26 +58,6 @@ public final class KubernetesProviderFactory extends RecordStoreFactory {
             store.close();
             throw e;
         }
-    }
-
-    @Override
-    protected void configure(
-            RecordStoreProvider.Builder builder,
-            ProviderTraits declared,
-            RecordStore store,
-            ProviderSettings settings) {
-        boolean polls = ((KubernetesRecordStore) store).rights().prevent(Capability.PUSH_WATCH);
-        builder.traits(
-                        polls
-                                ? declared.withWaiting(
-                                        UNTIL_NEXT_POLL, UNTIL_NEXT_POLL, declared.requestsPerTtlWaiting())
-                                : declared)
-                .maxChecksPerSecond(settings.get(ReadCosts.MAX_CHECKS_PER_SECOND));
-    }
-
-    @Override
-    protected void opened(RecordStoreProvider provider, RecordStore store) {
-        ((KubernetesRecordStore) store).rights().reportTo(provider);
     }
 
     @Override

@@ -4,14 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
+import io.leasehold.internal.Causes;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
 import io.leasehold.recordstore.spi.Retries;
@@ -40,7 +45,10 @@ final class KubernetesRecordStore implements RecordStore {
     /** Few, because the API server has other clients. */
     private static final int PARALLEL_READS = 4;
 
+    private static final WaitBound UNTIL_NEXT_POLL = new WaitBound(Duration.ofSeconds(1), 0.6);
+
     private final ApiServer server;
+    private final int checksPerSecond;
     private final Rights rights;
     private final LeaseWatch watch;
     private final ParallelRequests reads =
@@ -48,9 +56,10 @@ final class KubernetesRecordStore implements RecordStore {
     private final Revisions revisions = new Revisions(LOG::warn);
     private final Transitions transitions = new Transitions();
 
-    KubernetesRecordStore(ApiServer server) {
+    KubernetesRecordStore(ApiServer server, int checksPerSecond, ProviderContext context) {
         this.server = server;
-        this.rights = new Rights(server);
+        this.checksPerSecond = checksPerSecond;
+        this.rights = new Rights(server, context);
         this.watch = new LeaseWatch(server, rights::doubt, this::noted);
     }
 
@@ -74,16 +83,25 @@ final class KubernetesRecordStore implements RecordStore {
         } catch (IOException e) {
             throw new LeaseUnavailableException(server + " cannot be used: " + e.getMessage(), e);
         }
-        rights.check(deadline);
+        rights.begin(deadline);
     }
 
     private static boolean isUntrusted(Throwable failure) {
-        Throwable cause = failure.getCause();
-        return failure instanceof CertificateException || (cause != null && isUntrusted(cause));
+        return Causes.include(failure, CertificateException.class);
     }
 
-    Rights rights() {
-        return rights;
+    /** A status 5xx or a broken connection. What the server has refused has no such cause. */
+    static boolean mayPass(Exception failure) {
+        return Causes.include(failure, IOException.class) && !Causes.isUnreachable(failure);
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        StoreFeatures.Builder live = declared.toBuilder().maxChecksPerSecond(checksPerSecond);
+        if (rights.prevent(Capability.PUSH_WATCH)) {
+            live.waiting(UNTIL_NEXT_POLL, UNTIL_NEXT_POLL, declared.traits().requestsPerTtlWaiting());
+        }
+        return live.build();
     }
 
     /** A read that names no version comes from a quorum of the cluster's etcd. */
@@ -204,7 +222,7 @@ final class KubernetesRecordStore implements RecordStore {
     /** A list has a version even if there is no Lease yet. Empty if this client may not list; then the advice names that verb. */
     private String presentVersion(Deadline deadline) throws InterruptedException {
         try {
-            Answer answer = server.send(Request.get(server.leases() + "?limit=1"), deadline);
+            Answer answer = list("?limit=1", deadline.left());
             return answer.isForbidden()
                     ? ""
                     : answer.require("list the Leases")
@@ -213,6 +231,21 @@ final class KubernetesRecordStore implements RecordStore {
         } catch (IOException e) {
             throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
         }
+    }
+
+    /** Repeats the request itself, because the provider cannot go on in the middle of a list. */
+    private Answer list(String query, Duration timeout) throws InterruptedException {
+        return Retries.within(timeout, KubernetesRecordStore::mayPass, left -> {
+            try {
+                Answer answer = server.send(Request.get(server.leases() + query), within(left));
+                if (answer.mayPass()) {
+                    JsonNode unused = answer.require("list the Leases");
+                }
+                return answer;
+            } catch (IOException e) {
+                throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
+            }
+        });
     }
 
     @Override
@@ -244,7 +277,7 @@ final class KubernetesRecordStore implements RecordStore {
             }
             String query = "?limit=" + PAGE + "&labelSelector=" + URLEncoder.encode(LeaseObject.RECORD, UTF_8)
                     + "&continue=" + URLEncoder.encode(next.get(), UTF_8);
-            Answer answer = server.send(Request.get(server.leases() + query), within(timeouts.get()));
+            Answer answer = list(query, timeouts.get());
             if (answer.isForbidden()) {
                 rights.doubt();
             }

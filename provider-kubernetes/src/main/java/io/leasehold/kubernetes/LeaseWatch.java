@@ -1,21 +1,19 @@
 package io.leasehold.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore.Changes;
+import io.leasehold.recordstore.spi.KeyListeners;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -44,11 +42,13 @@ final class LeaseWatch implements AutoCloseable {
     private final ApiServer server;
     private final Runnable whenForbidden;
     private final Function<JsonNode, LeaseObject> leases;
-    private final Map<String, List<Watcher>> watchersByName = new HashMap<>();
+    private final KeyListeners listeners = new KeyListeners();
+
+    /** The key of each watched Lease, by its name. */
+    private final Map<String, String> keys = new HashMap<>();
+
     private @Nullable Reader reader;
     private boolean isClosed;
-
-    private record Watcher(String key, Changes changes, Object identity) {}
 
     LeaseWatch(ApiServer server, Runnable whenForbidden, Function<JsonNode, LeaseObject> leases) {
         this.server = server;
@@ -58,37 +58,42 @@ final class LeaseWatch implements AutoCloseable {
 
     Watch add(String key, Changes changes) {
         String name = LeaseObject.nameOf(key);
-        Watcher watcher = new Watcher(key, changes, new Object());
-        if (register(name, watcher)) {
+        Watch watch;
+        boolean hasBegun;
+        synchronized (this) {
+            if (isClosed) {
+                return Watch.NONE;
+            }
+            watch = listeners.add(key, changes);
+            keys.put(name, key);
+            hasBegun = follow(name);
+        }
+        if (hasBegun) {
             changes.mayHaveChanged();
         }
-        return () -> remove(name, watcher);
+        return () -> remove(name, key, watch);
     }
 
     /** Returns whether the watch has begun already. */
-    private synchronized boolean register(String name, Watcher watcher) {
-        if (isClosed) {
-            return false;
-        }
-        watchersByName.computeIfAbsent(name, any -> new ArrayList<>()).add(watcher);
+    private boolean follow(String name) {
         if (reader != null && reader.only.map(name::equals).orElse(true)) {
             return reader.isConnected;
         }
         stopReader();
-        reader = new Reader(watchersByName.size() == 1 ? Optional.of(name) : Optional.empty());
+        reader = new Reader(keys.size() == 1 ? Optional.of(name) : Optional.empty());
         reader.thread.start();
         return false;
     }
 
-    private synchronized void remove(String name, Watcher watcher) {
-        List<Watcher> watchers = watchersByName.get(name);
-        if (watchers != null && watchers.remove(watcher) && watchers.isEmpty()) {
-            watchersByName.remove(name);
+    private synchronized void remove(String name, String key, Watch watch) {
+        watch.close();
+        if (!listeners.keys().contains(key)) {
+            keys.remove(name);
         }
     }
 
-    private synchronized List<Watcher> watchersOf(String name) {
-        return List.copyOf(watchersByName.getOrDefault(name, List.of()));
+    private synchronized Optional<String> keyOf(String name) {
+        return Optional.ofNullable(keys.get(name));
     }
 
     private void stopReader() {
@@ -102,7 +107,7 @@ final class LeaseWatch implements AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
-        watchersByName.clear();
+        keys.clear();
         stopReader();
     }
 
@@ -113,21 +118,22 @@ final class LeaseWatch implements AutoCloseable {
         private final Thread thread = DaemonThreads.of("leasehold-kubernetes-watch", this::run);
         private volatile boolean isConnected;
         private volatile boolean isStopped;
-        private Duration whileForbidden = Duration.ZERO;
+        private final Backoff whileForbidden = Backoff.withJitter(FIRST_PAUSE, LONGEST_WATCH);
 
         Reader(Optional<String> only) {
             this.only = only;
         }
 
         private void run() {
-            Duration pause = FIRST_PAUSE;
+            Backoff backoff = Backoff.withJitter(FIRST_PAUSE, LONGEST_PAUSE);
             try {
                 while (isWanted()) {
                     Deadline healthy = after(LONGEST_PAUSE);
                     Duration asked = watchOnce();
-                    pause = healthy.isOver() ? FIRST_PAUSE : Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
-                    long spread = ThreadLocalRandom.current().nextLong(pause.toNanos() / 2, pause.toNanos());
-                    TimeUnit.NANOSECONDS.sleep(asked.toNanos() + spread);
+                    if (healthy.isOver()) {
+                        backoff.reset();
+                    }
+                    TimeUnit.NANOSECONDS.sleep(asked.plus(backoff.next()).toNanos());
                 }
             } catch (InterruptedException e) {
                 LOG.trace("the watch was stopped", e);
@@ -136,7 +142,7 @@ final class LeaseWatch implements AutoCloseable {
 
         private boolean isWanted() {
             synchronized (LeaseWatch.this) {
-                if (!isStopped && watchersByName.isEmpty()) {
+                if (!isStopped && keys.isEmpty()) {
                     stopReader();
                 }
                 return !isStopped;
@@ -154,11 +160,9 @@ final class LeaseWatch implements AutoCloseable {
                 if (refusal.filter(Answer::isForbidden).isPresent()) {
                     whenForbidden.run();
                     // a server that starts forbids everything for a moment, and a Role may never change
-                    whileForbidden =
-                            Durations.min(whileForbidden.multipliedBy(2).plus(FIRST_PAUSE), LONGEST_WATCH);
-                    return whileForbidden;
+                    return whileForbidden.next();
                 }
-                whileForbidden = Duration.ZERO;
+                whileForbidden.reset();
                 return refusal.map(Answer::retryAfter).orElse(Duration.ZERO);
             } catch (IOException | RuntimeException e) {
                 LOG.debug("the watch of {} is broken", server, e);
@@ -169,7 +173,10 @@ final class LeaseWatch implements AutoCloseable {
         }
 
         private void read(Body events) throws IOException, InterruptedException {
-            begin().forEach(watcher -> watcher.changes().mayHaveChanged());
+            synchronized (LeaseWatch.this) {
+                isConnected = true;
+            }
+            listeners.allMayHaveChanged();
             Deadline lost = after(LONGEST_WATCH.plus(OPENING));
             Deadline idle = after(IDLE);
             while (!lost.isOver()) {
@@ -190,13 +197,6 @@ final class LeaseWatch implements AutoCloseable {
             }
         }
 
-        private List<Watcher> begin() {
-            synchronized (LeaseWatch.this) {
-                isConnected = true;
-                return watchersByName.values().stream().flatMap(List::stream).toList();
-            }
-        }
-
         /** Returns false if the server has ended the watch with an error. */
         private boolean tell(JsonNode event) {
             String type = event.path("type").asText();
@@ -204,13 +204,13 @@ final class LeaseWatch implements AutoCloseable {
                 return false;
             }
             LeaseObject lease = leases.apply(event.path("object"));
-            for (Watcher watcher : watchersOf(lease.name())) {
+            keyOf(lease.name()).ifPresent(key -> {
                 if (type.equals("DELETED")) {
-                    watcher.changes().mayHaveChanged();
+                    listeners.mayHaveChanged(key);
                 } else {
-                    watcher.changes().wrote(() -> lease.storedAlone(watcher.key()));
+                    listeners.wrote(key, () -> lease.storedAlone(key));
                 }
-            }
+            });
             return true;
         }
     }

@@ -3,11 +3,11 @@ package io.leasehold.kubernetes;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Capability;
-import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
 import io.leasehold.kubernetes.ApiServer.Request;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.io.IOException;
@@ -40,14 +40,23 @@ final class Rights implements AutoCloseable {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
 
     private final ApiServer server;
+    private final ProviderContext context;
     private final Semaphore doubts = new Semaphore(0);
     private volatile List<String> missing = List.of();
-    private @Nullable RecordStoreProvider provider;
     private @Nullable Thread checker;
     private boolean isClosed;
 
-    Rights(ApiServer server) {
+    Rights(ApiServer server, ProviderContext context) {
         this.server = server;
+        this.context = context;
+    }
+
+    /** The first check, when the store opens. */
+    void begin(Deadline deadline) throws InterruptedException {
+        check(deadline);
+        if (!missing.isEmpty()) {
+            startChecker();
+        }
     }
 
     /** Changes nothing if the server does not tell. Then a request that lacks its right still names it. */
@@ -70,29 +79,17 @@ final class Rights implements AutoCloseable {
                 .toList();
     }
 
-    void reportTo(RecordStoreProvider opened) {
-        synchronized (this) {
-            provider = opened;
-        }
-        report();
-        if (!missing.isEmpty()) {
-            startChecker();
-        }
-    }
-
     private void report() {
-        RecordStoreProvider opened;
         synchronized (this) {
-            opened = isClosed ? null : provider;
-        }
-        if (opened == null) {
-            return;
+            if (isClosed) {
+                return;
+            }
         }
         for (Capability capability : List.of(Capability.PUSH_WATCH, Capability.FORGETS_KEYS)) {
             if (prevent(capability)) {
-                opened.withdraw(capability, "this client may not " + describe(missingFor(capability)));
+                context.withdrawn(capability, "this client may not " + describe(missingFor(capability)));
             } else {
-                opened.restore(capability);
+                context.restored(capability);
             }
         }
     }
@@ -115,8 +112,9 @@ final class Rights implements AutoCloseable {
 
     private void checkWhileInDoubt() {
         try {
-            for (Duration pause = FIRST_PAUSE; goesOn(); pause = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE)) {
-                boolean unused = doubts.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
+            Backoff backoff = Backoff.withJitter(FIRST_PAUSE, LONGEST_PAUSE);
+            while (goesOn()) {
+                boolean unused = doubts.tryAcquire(backoff.next().toNanos(), TimeUnit.NANOSECONDS);
                 doubts.drainPermits();
                 check(new Deadline(TIMEOUT, LeaseClock.system()));
                 TimeUnit.NANOSECONDS.sleep(FIRST_PAUSE.toNanos());

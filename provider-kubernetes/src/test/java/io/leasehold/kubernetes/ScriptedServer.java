@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -56,7 +57,8 @@ final class ScriptedServer implements AutoCloseable {
 
     KubernetesRecordStore store(Supplier<String> token) {
         Cluster cluster = Cluster.of(ProviderSettings.parse(uri()), TestCluster.NO_POD);
-        return new KubernetesRecordStore(new ApiServer(cluster, token, Connections.own(cluster.clientBuilder())));
+        return new KubernetesRecordStore(
+                new ApiServer(cluster, token, Connections.own(cluster.clientBuilder())), 0, ProviderContext.system());
     }
 
     static void send(HttpExchange exchange, int status, String json) throws IOException {
