@@ -14,6 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.recordstore.spi.ContainerThreads;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -216,7 +217,8 @@ final class EtcdConnection implements AutoCloseable {
 
         /** Blocks. If the time ends between two repetitions, throws the error of the last one. */
         T answer() throws InterruptedException, ExecutionException, TimeoutException {
-            for (Duration pause = Duration.ZERO; ; pause = longer(pause)) {
+            Backoff backoff = Backoff.withJitter(FIRST_PAUSE, LONGEST_PAUSE);
+            for (Duration pause = Duration.ZERO; ; pause = backoff.next()) {
                 try {
                     return awaitSent();
                 } catch (ExecutionException e) {
@@ -256,10 +258,6 @@ final class EtcdConnection implements AutoCloseable {
                     ? members != null && awaitMember(sent.client, deadline.atMost(SEARCH_AFTER_BAD_SETUP))
                     : awaitMember(sent.client, deadline);
             return isAnswering && !deadline.isOver();
-        }
-
-        private static Duration longer(Duration pause) {
-            return Durations.min(LONGEST_PAUSE, Durations.max(FIRST_PAUSE, pause.multipliedBy(2)));
         }
 
         void cancel() {

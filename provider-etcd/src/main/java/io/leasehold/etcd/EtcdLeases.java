@@ -1,11 +1,9 @@
 package io.leasehold.etcd;
 
 import io.etcd.jetcd.Client;
-import io.leasehold.Capability;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
-import io.leasehold.ProviderTraits;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -25,17 +23,6 @@ import org.slf4j.LoggerFactory;
  * {@code header("hasleader", "true")} too, or a member that is cut from its peers keeps its share of the requests until they time out.
  */
 public final class EtcdLeases implements ProviderBuilder {
-
-    static final ProviderTraits TRAITS = ProviderTraits.of(
-            Duration.ofMillis(500),
-            Capability.SURVIVES_RESTART,
-            Capability.SURVIVES_POWER_LOSS,
-            Capability.SURVIVES_FAILOVER,
-            Capability.PUSH_WATCH,
-            Capability.FAIR_QUEUE,
-            Capability.FORGETS_KEYS,
-            Capability.CLOCK_FREE_EXPIRY,
-            Capability.BATCHED_HEARTBEATS);
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdProviderFactory.class);
     private static final Duration OPENING = Duration.ofSeconds(15);
@@ -76,38 +63,33 @@ public final class EtcdLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return LinkageErrors.whileOpening(() -> provider(context));
+        return LinkageErrors.whileOpening(() -> new EtcdProviderFactory().open(this::connect, context));
     }
 
-    private WriteLeaseProvider provider(ProviderContext context) {
+    private RecordStore connect(ProviderContext context) {
         Namespace records = new Namespace(namespace);
         EtcdConnection connection = EtcdConnection.of(client, context.clock());
         EtcdServer server = new EtcdServer(connection, records, OPENING);
-        return provider(connection, records, context, server.inspect(List.of(), Optional.empty()));
+        return store(connection, records, context, server.inspect(List.of(), Optional.empty()));
     }
 
-    static WriteLeaseProvider open(EtcdProviderFactory.Settings settings, ProviderContext context) {
+    static RecordStore connect(EtcdProviderFactory.Settings settings, ProviderContext context) {
         Namespace records = settings.namespace();
         EtcdConnection connection = EtcdConnection.to(settings, context.clock());
         try {
             EtcdServer server = new EtcdServer(connection, records, settings.connectTimeout());
-            return provider(connection, records, context, server.inspect(settings.targets(), settings.tls()));
+            return store(connection, records, context, server.inspect(settings.targets(), settings.tls()));
         } catch (RuntimeException | Error e) {
             connection.close();
             throw e;
         }
     }
 
-    private static WriteLeaseProvider provider(
+    private static RecordStore store(
             EtcdConnection connection, Namespace records, ProviderContext context, EtcdServer.Findings found) {
         found.faults().warnings().forEach(LOG::warn);
         found.faults().harmless().ifPresent(LOG::info);
-        RecordStoreProvider provider = RecordStoreProvider.over(
-                        new EtcdRecordStore(connection, records, found, context), context)
-                .traits(TRAITS)
-                .incarnation("etcd cluster " + Long.toHexString(found.cluster()))
-                .build();
-        found.missing().forEach(provider::withdraw);
-        return provider;
+        found.missing().forEach(context::withdrawn);
+        return new EtcdRecordStore(connection, records, found, context);
     }
 }

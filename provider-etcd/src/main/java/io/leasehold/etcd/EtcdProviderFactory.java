@@ -1,13 +1,16 @@
 package io.leasehold.etcd;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.Tls;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ContainerThreads;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
 import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
@@ -20,7 +23,7 @@ import io.netty.util.internal.InternalThreadLocalMap;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -32,14 +35,22 @@ import javax.net.ssl.SSLContext;
  * <p>At the opening etcd has to commit one Txn; the versions and the number of the members are asked for, and capabilities that
  * they do not give are withdrawn.
  */
-public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
+public final class EtcdProviderFactory extends RecordStoreFactory {
+
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.PUSH_WATCH,
+                    Capability.FORGETS_KEYS)
+            .repeatAfter(
+                    LeaseOutcomeUnknownException.class::isInstance) // the connection repeats all else, at other members
+            .build();
 
     /** For {@link java.util.ServiceLoader}. */
-    public EtcdProviderFactory() {}
-
-    @Override
-    public String scheme() {
-        return "etcd";
+    public EtcdProviderFactory() {
+        super("etcd", FEATURES);
     }
 
     @Override
@@ -53,16 +64,14 @@ public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return EtcdLeases.TRAITS.capabilities();
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
+        return EtcdLeases.connect(new Settings(settings), context);
     }
 
     @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
+    protected WriteLeaseProvider around(Supplier<WriteLeaseProvider> opening) {
         return ContainerThreads.clean(
-                () -> EtcdLeases.open(new Settings(settings), context),
-                () -> InternalThreadLocalMap.getIfSet() != null,
-                FastThreadLocal::removeAll);
+                opening, () -> InternalThreadLocalMap.getIfSet() != null, FastThreadLocal::removeAll);
     }
 
     /** What a URI says about the servers, the credentials and TLS, checked before any traffic. */
@@ -75,7 +84,7 @@ public final class EtcdProviderFactory implements WriteLeaseProviderFactory {
                 "leasehold",
                 "The beginning of the keys in etcd, NAMESPACE/rec/KEY; clients of different namespaces share no lease.");
         private static final Setting<Duration> CONNECT_TIMEOUT =
-                Setting.duration("connect-timeout", Duration.ofSeconds(15), "How long opening may take.");
+                RecordStoreFactory.connectTimeout(Duration.ofSeconds(15));
 
         static final List<Setting<?>> ALL =
                 List.of(NAMESPACE, CONNECT_TIMEOUT, Tls.MODE, Tls.CA, Tls.CERT, Tls.KEY, Tls.VERIFY);

@@ -26,7 +26,9 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
 import io.leasehold.etcd.EtcdConnection.Request;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.KeyListeners;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -36,8 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
@@ -71,7 +71,7 @@ final class EtcdRecordStore implements RecordStore {
     private final LeaseClock clock;
     private final Watches watches;
     private final String mailbox = Integer.toString(ThreadLocalRandom.current().nextInt(MAILBOXES));
-    private final Map<String, List<Changes>> waiting = new ConcurrentHashMap<>();
+    private final KeyListeners waiting = new KeyListeners();
     private final AtomicBoolean isMailboxWatched = new AtomicBoolean();
 
     EtcdRecordStore(
@@ -81,6 +81,13 @@ final class EtcdRecordStore implements RecordStore {
         this.found = found;
         this.clock = context.clock();
         this.watches = new Watches(connection, context);
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        return declared.toBuilder()
+                .serverEpoch("etcd cluster " + Long.toHexString(found.cluster()))
+                .build();
     }
 
     @Override
@@ -377,29 +384,19 @@ final class EtcdRecordStore implements RecordStore {
     /** The mailbox is watched from the first wait on, until the store closes, with one stream for all keys. */
     @Override
     public Watch watchMailbox(String key, Changes changes) {
-        waiting.compute(key, (same, known) -> {
-            List<Changes> all = known == null ? new CopyOnWriteArrayList<>() : known;
-            all.add(changes);
-            return all;
-        });
+        Watch watch = waiting.add(key, changes);
         if (!isMailboxWatched.getAndSet(true)) {
-            Watch unused = watches.watch(
-                    mailboxPath(mailbox),
-                    this::letterCame,
-                    () -> waiting.values().forEach(all -> all.forEach(Changes::mayHaveChanged)));
+            Watch unused = watches.watch(mailboxPath(mailbox), this::letterCame, waiting::allMayHaveChanged);
         }
-        return () -> waiting.computeIfPresent(key, (same, all) -> all.remove(changes) && all.isEmpty() ? null : all);
+        return watch;
     }
 
     private void letterCame(KeyValue entry) {
         byte[] letter = entry.getValue().getBytes();
         int end = Math.max(0, Bytes.indexOf(letter, (byte) 0));
         String key = new String(letter, 0, end, UTF_8);
-        waiting.getOrDefault(key, List.of())
-                .forEach(changes -> changes.wrote(() -> {
-                    byte[] value = Arrays.copyOfRange(letter, end + 1, letter.length);
-                    return stored(key, value, entry.getModRevision());
-                }));
+        waiting.wrote(
+                key, () -> stored(key, Arrays.copyOfRange(letter, end + 1, letter.length), entry.getModRevision()));
     }
 
     /** Ends every watch, and the connection if it is ours. */

@@ -2,6 +2,7 @@ package io.leasehold.etcd;
 
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -61,6 +62,7 @@ final class Members implements AutoCloseable {
     private boolean isCurrentProbed;
     private boolean isFirstProbe;
     private Deadline nextRound = after(Duration.ZERO);
+    private final Backoff rounds = Backoff.withJitter(FIRST_PAUSE, LONGEST_PAUSE);
     private Duration pause = FIRST_PAUSE;
     private boolean isClosed;
 
@@ -117,13 +119,14 @@ final class Members implements AutoCloseable {
             if (answering.isDone()) {
                 answering = new CompletableFuture<>();
                 nextRound = after(patience);
-                pause = FIRST_PAUSE;
+                rounds.reset();
+                pause = rounds.next();
                 isFirstProbe = true;
                 lastFailure = null;
                 addCurrent(toProbe);
             } else if (nextRound.isOver()) {
                 nextRound = after(pause);
-                pause = Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
+                pause = rounds.next();
                 isFirstProbe = false;
                 addCurrent(toProbe);
                 addCandidates(toProbe);

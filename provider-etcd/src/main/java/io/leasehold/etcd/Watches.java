@@ -7,12 +7,12 @@ import io.etcd.jetcd.watch.WatchResponse;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.ProviderContext;
 import io.leasehold.Watch;
+import io.leasehold.spi.Backoff;
 import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -79,7 +79,7 @@ final class Watches implements AutoCloseable {
 
         private @Nullable Watch watcher;
         private LeaseScheduler.Timer timer = () -> {};
-        private Duration pause = FIRST_PAUSE;
+        private final Backoff backoff = Backoff.withJitter(FIRST_PAUSE, LONGEST_PAUSE);
         private long nextRevision;
         private volatile boolean isClosed;
 
@@ -131,7 +131,7 @@ final class Watches implements AutoCloseable {
                     return;
                 }
                 synchronized (this) {
-                    pause = FIRST_PAUSE;
+                    backoff.reset();
                     nextRevision = Math.max(from, revision + 1);
                 }
                 tell(onHint);
@@ -164,11 +164,7 @@ final class Watches implements AutoCloseable {
                 ending = watcher;
                 watcher = null;
                 nextRevision = isRevisionLost ? 0 : nextRevision;
-                Duration wait = pause.multipliedBy(
-                                90 + ThreadLocalRandom.current().nextInt(20))
-                        .dividedBy(100);
-                pause = pause.multipliedBy(2).compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : LONGEST_PAUSE;
-                timer = context.scheduler().schedule(() -> worker.execute(this::open), wait);
+                timer = context.scheduler().schedule(() -> worker.execute(this::open), backoff.next());
             }
             if (ending != null) {
                 ending.close();
