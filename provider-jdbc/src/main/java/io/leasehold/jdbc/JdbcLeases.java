@@ -4,11 +4,9 @@ import io.leasehold.Capability;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
-import io.leasehold.ProviderTraits;
-import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.internal.sql.UnsafeDatabases;
-import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.RecordStore;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -34,23 +32,6 @@ import javax.sql.DataSource;
  * <p>Not thread-safe.
  */
 public final class JdbcLeases implements ProviderBuilder {
-
-    static final ProviderTraits TRAITS = ProviderTraits.of(
-                    Duration.ofMillis(500),
-                    Capability.FAIR_QUEUE,
-                    Capability.SURVIVES_RESTART,
-                    Capability.SURVIVES_POWER_LOSS,
-                    Capability.SURVIVES_FAILOVER,
-                    Capability.PUSH_WATCH,
-                    Capability.FORGETS_KEYS,
-                    Capability.CLOCK_FREE_EXPIRY)
-            .withWaiting(Duration.ofMillis(500), Duration.ofSeconds(1), 2);
-
-    /** Without notifications, each waiter reads the record at least eight times per ttl. */
-    private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
-
-    /** Reading a row by its primary key costs the server little. */
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     private static final Duration OPENING = Duration.ofSeconds(10);
 
@@ -123,50 +104,29 @@ public final class JdbcLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return LinkageErrors.whileOpening(() -> provider(context));
+        return LinkageErrors.whileOpening(() -> new JdbcProviderFactory().open(this::connectAndReport, context));
     }
 
-    private WriteLeaseProvider provider(ProviderContext context) {
+    /** Connects, and keeps the capabilities in step with the settings of the server. */
+    RecordStore connectAndReport(ProviderContext context) {
         JdbcRecordStore store = connect(context);
-        RecordStoreProvider provider =
-                RecordStoreProvider.over(store, context).traits(traits(store)).build();
+
         store.onLoss(loss -> {
             for (Capability durable : List.of(Capability.SURVIVES_RESTART, Capability.SURVIVES_POWER_LOSS)) {
                 if (loss.isEmpty()) {
-                    provider.restore(durable);
+                    context.restored(durable);
                 } else {
-                    provider.withdraw(durable, loss);
+                    context.withdrawn(durable, loss);
                 }
             }
         });
         try {
             store.readSettings(opening);
-            return provider;
+            return store;
         } catch (Exception e) {
             store.close();
             throw unusable(e);
         }
-    }
-
-    private ProviderTraits traits(JdbcRecordStore store) {
-        ProviderTraits traits = believesClock
-                ? TRAITS.withdraw(
-                        Capability.CLOCK_FREE_EXPIRY,
-                        "the server's clock tells a new contender how old a lease is, unless server-clock=ignored")
-                : TRAITS;
-        Database kind = store.table().database();
-        if (kind == Database.H2 || (kind == Database.MYSQL && !store.table().tellsStart())) {
-            traits = traits.withdraw(Capability.SURVIVES_FAILOVER, "the server does not tell when it started");
-        }
-        if (store.listens()) {
-            return traits;
-        }
-        String why = kind == Database.POSTGRESQL
-                ? "a pooler such as PgBouncer may share sessions, so LISTEN would reach other clients; pool_mode=session keeps them apart"
-                : "only PostgreSQL notifies";
-        return traits.withdraw(Capability.PUSH_WATCH, why)
-                .withWaiting(POLLING, POLLING, 9)
-                .withPollInterval(POLL_INTERVAL);
     }
 
     /** Each step has its own time, so that a slow server can be opened. */

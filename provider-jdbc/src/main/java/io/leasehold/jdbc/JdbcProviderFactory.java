@@ -1,11 +1,15 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.ProviderTraits.WaitBound;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.RecordStoreFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
@@ -13,7 +17,19 @@ import java.util.Set;
  * Leases in a SQL database: {@code jdbc:postgresql://host/database?user=app&password=secret}. This is the driver's own URL. The driver gets it as
  * it is, without the provider's settings. {@code postgres://app:secret@host/database} and its like are translated.
  */
-public final class JdbcProviderFactory implements WriteLeaseProviderFactory {
+public final class JdbcProviderFactory extends RecordStoreFactory {
+
+    private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .capabilities(
+                    Capability.SURVIVES_RESTART,
+                    Capability.SURVIVES_POWER_LOSS,
+                    Capability.SURVIVES_FAILOVER,
+                    Capability.PUSH_WATCH,
+                    Capability.FORGETS_KEYS)
+            .waiting(WaitBound.of(Duration.ofMillis(500)), WaitBound.of(Duration.ofSeconds(1)), 2)
+            .oneServer(true)
+            .repeatAfter(error -> !(error instanceof LeaseUnavailableException)) // which is the database's last word
+            .build();
 
     private static final Setting<String> TABLE =
             Setting.text("table", Table.NAME, "The table, perhaps behind a schema and a dot.");
@@ -29,11 +45,8 @@ public final class JdbcProviderFactory implements WriteLeaseProviderFactory {
     }
 
     /** For {@link java.util.ServiceLoader}. */
-    public JdbcProviderFactory() {}
-
-    @Override
-    public String scheme() {
-        return "jdbc";
+    public JdbcProviderFactory() {
+        super("jdbc", FEATURES);
     }
 
     @Override
@@ -52,13 +65,8 @@ public final class JdbcProviderFactory implements WriteLeaseProviderFactory {
     }
 
     @Override
-    public Set<Capability> capabilities() {
-        return JdbcLeases.TRAITS.capabilities();
-    }
-
-    @Override
-    public WriteLeaseProvider create(ProviderSettings settings, ProviderContext context) {
-        return leases(settings).open(context);
+    public RecordStore connect(ProviderSettings settings, ProviderContext context) {
+        return leases(settings).connectAndReport(context);
     }
 
     JdbcLeases leases(ProviderSettings settings) {

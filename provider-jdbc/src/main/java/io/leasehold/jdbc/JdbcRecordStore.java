@@ -2,13 +2,16 @@ package io.leasehold.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderContext;
+import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.KeyNames;
 import io.leasehold.recordstore.spi.Pages;
@@ -81,6 +84,12 @@ final class JdbcRecordStore implements RecordStore {
     private static final String DELETE = "delete from leasehold where name = ? and version = ?";
     private static final String NAMES = "select name from leasehold where name > ? order by name limit 1000";
 
+    /** Without notifications, each waiter reads the record at least eight times per ttl. */
+    private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
+
+    /** Reading a row by its primary key costs the server little. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+
     private final Connections connections;
 
     private final Table table;
@@ -136,14 +145,6 @@ final class JdbcRecordStore implements RecordStore {
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
                 : Optional.of(new Notifications(connections.supply(), table.name(), options.scope(), clock));
-    }
-
-    Table table() {
-        return table;
-    }
-
-    boolean listens() {
-        return notifications.isPresent();
     }
 
     /** Tells with each read why a crash of the server can lose the last commits, or an empty text. */
@@ -473,8 +474,26 @@ final class JdbcRecordStore implements RecordStore {
     }
 
     @Override
-    public boolean hasOneLife() {
-        return true;
+    public StoreFeatures features(StoreFeatures declared) {
+        StoreFeatures.Builder live = declared.toBuilder();
+        if (options.believesClock()) {
+            live.without(
+                    Capability.CLOCK_FREE_EXPIRY,
+                    "the server's clock tells a new contender how old a lease is, unless server-clock=ignored");
+        }
+        Database kind = table.database();
+        if (kind == Database.H2 || (kind == Database.MYSQL && !table.tellsStart())) {
+            live.without(Capability.SURVIVES_FAILOVER, "the server does not tell when it started");
+        }
+        if (notifications.isEmpty()) {
+            String why = kind == Database.POSTGRESQL
+                    ? "a pooler such as PgBouncer may share sessions, so LISTEN would reach other clients; pool_mode=session keeps them apart"
+                    : "only PostgreSQL notifies";
+            live.without(Capability.PUSH_WATCH, why)
+                    .waiting(POLLING, POLLING, 9)
+                    .pollInterval(POLL_INTERVAL);
+        }
+        return live.build();
     }
 
     @Override

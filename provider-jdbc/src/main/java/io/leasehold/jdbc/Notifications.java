@@ -10,6 +10,7 @@ import io.leasehold.recordstore.RecordStore.Changes;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.KeyListeners;
 import io.leasehold.recordstore.spi.KeyNames;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
@@ -17,9 +18,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -57,15 +56,17 @@ final class Notifications {
     private final String channel;
     private final String scope;
     private final LeaseClock clock;
-    private final Map<String, List<Watcher>> watchers = new HashMap<>();
+    private final KeyListeners watchers = new KeyListeners();
+
+    /** Each watched key, by the name that notifications have. */
+    private final Map<String, String> keys = new HashMap<>();
+
     private long lastWatchNanos;
     private boolean hasThread;
     private boolean isListening;
     private boolean isClosed;
     private long gaveWayNanos;
     private Duration givesWayFor = Duration.ZERO;
-
-    private record Watcher(String key, Changes changes) {}
 
     /** The scope is the end of the versions that are written to our table. */
     Notifications(ConnectionSupply supply, String channel, String scope, LeaseClock clock) {
@@ -83,19 +84,22 @@ final class Notifications {
 
     synchronized Watch watch(String key, Changes changes) {
         String name = KeyNames.of(key);
-        Watcher watcher = new Watcher(key, changes);
-        watchers.computeIfAbsent(name, unused -> new ArrayList<>()).add(watcher);
+        Watch watch = watchers.add(key, changes);
+        keys.put(name, key);
         if (isListening) {
             changes.mayHaveChanged();
         } else if (!hasThread && !isClosed) {
             hasThread = true;
             DaemonThreads.start("leasehold-jdbc", this::listen);
         }
-        return () -> forget(name, watcher);
+        return () -> forget(name, key, watch);
     }
 
-    private synchronized void forget(String name, Watcher watcher) {
-        watchers.computeIfPresent(name, (unused, all) -> all.remove(watcher) && all.isEmpty() ? null : all);
+    private synchronized void forget(String name, String key, Watch watch) {
+        watch.close();
+        if (!watchers.keys().contains(key)) {
+            keys.remove(name);
+        }
         lastWatchNanos = clock.nanoTime();
     }
 
@@ -166,7 +170,7 @@ final class Notifications {
     /** A client that takes turns with others watches again at once. So the connection stays a little longer. */
     private synchronized boolean isNeeded() {
         boolean isWatched =
-                !watchers.isEmpty() || clock.nanoTime() - lastWatchNanos < TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS);
+                !keys.isEmpty() || clock.nanoTime() - lastWatchNanos < TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS);
         hasThread = !isClosed && isWatched;
         isListening &= hasThread;
         return hasThread;
@@ -174,38 +178,33 @@ final class Notifications {
 
     private synchronized void begin() {
         isListening = true;
-        hintAll();
+        watchers.allMayHaveChanged();
     }
 
     private synchronized void stopListening() {
         isListening = false;
         if (supply.isPool()) {
-            hintAll();
+            watchers.allMayHaveChanged();
         }
-    }
-
-    private void hintAll() {
-        watchers.values()
-                .forEach(all -> all.forEach(watcher -> watcher.changes().mayHaveChanged()));
     }
 
     private int hear(PGConnection connection) throws SQLException {
         PGNotification[] heard = connection.getNotifications(WAIT_MILLIS);
         for (PGNotification each : heard) {
             String[] parts = each.getParameter().split(" ", 3);
-            for (Watcher watcher : watchersOf(parts[0])) {
+            keyOf(parts[0]).ifPresent(key -> {
                 if (parts.length < 3 || !parts[1].contains("@")) { // perhaps of another schema, so only a read can tell
-                    watcher.changes().mayHaveChanged();
+                    watchers.mayHaveChanged(key);
                 } else if (parts[1].endsWith(scope)) {
-                    watcher.changes().wrote(() -> stored(watcher.key(), parts));
+                    watchers.wrote(key, () -> stored(key, parts));
                 }
-            }
+            });
         }
         return heard.length;
     }
 
-    private synchronized List<Watcher> watchersOf(String name) {
-        return List.copyOf(watchers.getOrDefault(name, List.of()));
+    private synchronized Optional<String> keyOf(String name) {
+        return Optional.ofNullable(keys.get(name));
     }
 
     private static Stored stored(String key, String[] parts) {
