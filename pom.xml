@@ -51,9 +51,9 @@
     <module>provider-kubernetes</module>
     <module>provider-redis</module>
     <module>provider-jdbc</module>
-    <module>raft-protocol</module>
-    <module>provider-raft</module>
-    <module>raft-member</module>
+    <module>provider-raft/protocol</module>
+    <module>provider-raft/client</module>
+    <module>provider-raft/member</module>
     <module>integrations/micrometer</module>
     <module>integrations/shedlock</module>
     <module>integrations/spring</module>
@@ -926,6 +926,7 @@
                       <include>*/src/*/java/**/*.java</include>
                       <include>examples/*/src/*/java/**/*.java</include>
                       <include>integrations/*/src/*/java/**/*.java</include>
+                      <include>provider-raft/*/src/*/java/**/*.java</include>
                       <include>tests/*/src/*/java/**/*.java</include>
                     </includes>
                     <!-- A project of its own, outside this build. -->

@@ -33,7 +33,7 @@ step_provider() {
     echo "verify: $variable names a server that runs, so the TCK runs there, without faults of the server"
     classes='Outside*Tck'
   fi
-  [ "$1" != raft ] || module=raft-member
+  [ "$1" != raft ] || module=provider-raft/member
   is_root || excluded+=,root
 
   rm -rf "$module/target/tck"
@@ -56,11 +56,11 @@ step_simulation() {
 }
 
 step_soak() {
-  maven_test -pl raft-member -am '-Dtest=RaftDisasterTest#noToken*' -Dleasehold.rounds=200
+  maven_test -pl provider-raft/member -am '-Dtest=RaftDisasterTest#noToken*' -Dleasehold.rounds=200
 }
 
 step_capacity() {
-  maven_test -pl raft-member -am -Dtest=RaftManyKeysTest -Dtest.argLine=-Xmx12g -Dtest.timeout=60m
+  maven_test -pl provider-raft/member -am -Dtest=RaftManyKeysTest -Dtest.argLine=-Xmx12g -Dtest.timeout=60m
 }
 
 step_newer_jdk() {

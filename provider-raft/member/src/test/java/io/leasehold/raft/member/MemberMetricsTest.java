@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MemberMetricsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Path ALERTS = Path.of("../integrations/micrometer/monitoring/leasehold-raft-alerts.yml");
+    private static final Path ALERTS = Path.of("../../integrations/micrometer/monitoring/leasehold-raft-alerts.yml");
 
     private final List<RaftMember> members = Ports.members(2);
     private final List<Integer> health = Ports.free(2);

@@ -8,6 +8,7 @@
     <groupId>io.leasehold</groupId>
     <artifactId>leasehold-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>leasehold-raft-protocol</artifactId>
 
@@ -15,6 +16,7 @@
   <description>What Raft members and their clients say to each other: generated from one file.</description>
 
   <properties>
+    <license.directory>${project.basedir}/../..</license.directory>
     <module.name>io.leasehold.raft.protocol</module.name>
     <javadoc.doclint>none</javadoc.doclint>
   </properties>

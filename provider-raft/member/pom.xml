@@ -8,6 +8,7 @@
     <groupId>io.leasehold</groupId>
     <artifactId>leasehold-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>leasehold-raft-member</artifactId>
 
@@ -15,6 +16,7 @@
   <description>A replicated store of records that needs no other server, on Apache Ratis.</description>
 
   <properties>
+    <license.directory>${project.basedir}/../..</license.directory>
     <module.name>io.leasehold.raft.member</module.name>
     <brings>org.apache.ratis</brings>
     <test.parallel>true</test.parallel>

@@ -8,6 +8,7 @@
     <groupId>io.leasehold</groupId>
     <artifactId>leasehold-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>leasehold-provider-raft</artifactId>
 
@@ -15,6 +16,7 @@
   <description>Leases of a group of members that needs no other server: the client.</description>
 
   <properties>
+    <license.directory>${project.basedir}/../..</license.directory>
     <module.name>io.leasehold.raft</module.name>
   </properties>
 
