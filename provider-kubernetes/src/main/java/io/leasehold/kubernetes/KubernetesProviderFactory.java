@@ -48,6 +48,11 @@ public final class KubernetesProviderFactory extends RecordStoreFactory {
     }
 
     @Override
+    public RecordStore connect(ProviderSettings settings) throws InterruptedException {
+        return connect(settings, ProviderContext.system());
+    }
+
+    @Override
     public RecordStore connect(ProviderSettings settings, ProviderContext context) throws InterruptedException {
         KubernetesRecordStore store = new KubernetesRecordStore(
                 servers.apply(settings), settings.get(ReadCosts.MAX_CHECKS_PER_SECOND), context);

@@ -72,6 +72,7 @@ final class RandomlyShown {
         never(
                 "no: a run has neither a proxy nor members",
                 BrokenNetwork.A_SLOW_SERVER_COUNTS_AS_DEAD,
+                BrokenNetwork.ONE_BROKEN_CONNECTION_FAILS_A_CALL,
                 BrokenNetwork.ASKS_THE_MEMBERS_IN_TURN);
         never(
                 "no: a run has no recipe, which would rely on what it reads, or on several keys",

@@ -104,7 +104,7 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
      *
      * @return a provider that the caller closes
      */
-    public final WriteLeaseProvider open(Connector connector, ProviderContext context) {
+    public WriteLeaseProvider open(Connector connector, ProviderContext context) {
         return around(() -> provider(ProviderSettings.of(scheme).build(), connector, context));
     }
 

@@ -60,7 +60,7 @@ class ArchitectureTest {
     private static final Map<String, List<String>> ARROWS = new LinkedHashMap<>();
 
     static {
-        ARROWS.put(INTERNAL, List.of());
+        ARROWS.put(INTERNAL, List.of(ROOT));
         ARROWS.put(ROOT, List.of(INTERNAL));
         ARROWS.put(SPI, List.of(INTERNAL, ROOT));
         ARROWS.put(CLIENT, List.of(ROOT, SPI));
@@ -189,7 +189,7 @@ class ArchitectureTest {
                         andBelow(CLIENT),
                         andBelow(RECIPE),
                         andBelow(FENCING),
-                        SQL,
+                        andBelow(INTERNAL),
                         andBelow(TESTING),
                         RECORD_STORE)
                 .should()
