@@ -13,6 +13,7 @@ module io.leasehold {
             io.leasehold.kubernetes,
             io.leasehold.raft,
             io.leasehold.s3;
+    exports io.leasehold.move;
     exports io.leasehold.recipe;
     exports io.leasehold.recordstore;
     exports io.leasehold.spi;

@@ -256,6 +256,22 @@ public interface LeaseClient extends AutoCloseable {
         /** Uses a provider that the caller opened and closes. */
         Builder provider(LeaseProvider provider);
 
+        /**
+         * Holds each key in a second store too, while the applications move there; see {@code io.leasehold.move.StoreMove}. When the move is switched,
+         * the client goes on with the new store alone. Until then it needs both, and refuses specs that name a term of their own.
+         *
+         * @param uri of the new store. Unless the client connects in the background, {@link #open} throws {@link UnsafeBackendException} if no move
+         *     between the two stores has begun
+         */
+        default Builder movingTo(String uri) {
+            throw new UnsupportedOperationException("this builder cannot move to another store");
+        }
+
+        /** As {@link #movingTo(String)}, over a driver that the application has already. The client closes the provider. */
+        default Builder movingTo(ProviderOpener opener) {
+            throw new UnsupportedOperationException("this builder cannot move to another store");
+        }
+
         /** Names the holder of leases whose spec names none; random if not set. */
         Builder holder(HolderId holder);
 

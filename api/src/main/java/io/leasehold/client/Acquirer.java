@@ -155,9 +155,14 @@ final class Acquirer {
     }
 
     private boolean mayAdopt(PendingAcquire caller, long term) throws InterruptedException {
-        return caller.spec.followsLowestTerm()
-                ? lowestTerm.hasReached(term, caller.requestTimeout())
-                : caller.spec.accepts(term);
+        if (caller.spec.followsLowestTerm()) {
+            return lowestTerm.hasReached(term, caller.requestTimeout());
+        } else if (!caller.spec.accepts(1)) {
+            return false;
+        }
+        boolean unused = lowestTerm.hasReached(
+                term, caller.requestTimeout()); // any term will do, but not in a store that a move has closed
+        return caller.spec.accepts(term);
     }
 
     /** The application never gets a short claim: a lease that was waited for is as good as one that was free. */

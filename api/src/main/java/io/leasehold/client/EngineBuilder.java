@@ -9,11 +9,14 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseProvider;
 import io.leasehold.LeaseScheduler;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.move.MovingClient;
+import io.leasehold.internal.move.Store;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
@@ -24,6 +27,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
@@ -36,10 +40,15 @@ public final class EngineBuilder implements LeaseClient.Builder {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
+    private static final String OWN_PROVIDER = "the application's provider";
+
     final Set<Capability> required = EnumSet.noneOf(Capability.class);
     final List<LeaseListener> listeners = new ArrayList<>();
-    String backEnd = "the application's provider";
+    String backEnd = OWN_PROVIDER;
     private @Nullable ProviderOpener opener;
+
+    private @Nullable ProviderOpener newStore;
+    private String nameOfNewStore = "the new store";
 
     /** Whether the client opens the provider, and so closes it. */
     boolean closesProvider = true;
@@ -104,6 +113,20 @@ public final class EngineBuilder implements LeaseClient.Builder {
             return usable;
         }
         throw new IllegalArgumentException(provider + " does not implement " + WriteLeaseProvider.class.getName());
+    }
+
+    @Override
+    public EngineBuilder movingTo(String uri) {
+        ProviderSettings settings = ProviderSettings.parse(uri);
+        movingTo(context -> WriteLeaseProviderFactory.open(settings, context));
+        nameOfNewStore = "the new store " + settings;
+        return this;
+    }
+
+    @Override
+    public EngineBuilder movingTo(ProviderOpener value) {
+        newStore = once("movingTo", newStore, value);
+        return this;
     }
 
     @Override
@@ -211,6 +234,46 @@ public final class EngineBuilder implements LeaseClient.Builder {
         if (opener == null) {
             throw new IllegalStateException("no provider is named; use uri, settings or provider");
         }
+        return newStore == null ? openEngine() : openMoving(opener, newStore);
+    }
+
+    private LeaseClient openMoving(ProviderOpener old, ProviderOpener next) {
+        HolderId shared = holder == null ? HolderId.random() : holder;
+        String nameOfOld = backEnd.equals(OWN_PROVIDER) ? "the old store" : "the old store " + backEnd;
+        return MovingClient.open(
+                () -> part(nameOfOld, old, closesProvider, shared),
+                part(nameOfNewStore, next, true, shared),
+                shared,
+                Optional.ofNullable(callbackExecutor),
+                listeners,
+                !connectsInBackground);
+    }
+
+    /** Opens a client of one of the two stores, with the options of this builder. */
+    private Store part(String name, ProviderOpener store, boolean closes, HolderId shared) {
+        EngineBuilder part = new EngineBuilder();
+        part.backEnd = name;
+        part.opener = store;
+        part.closesProvider = closes;
+        part.holder = shared;
+        part.callbackExecutor = Runnable::run;
+        part.required.addAll(required);
+        part.requestExecutor = requestExecutor;
+        part.clock = clock;
+        part.retention = retention;
+        part.stopsWaitingAtShutdown = stopsWaitingAtShutdown;
+        part.connectsInBackground = connectsInBackground;
+        part.firstAttempt = firstAttempt;
+        part.shareFrom = shareFrom;
+        part.localTurns = localTurns;
+        try {
+            return new Store(name, part.openEngine());
+        } catch (LeaseUnavailableException e) {
+            throw new LeaseUnavailableException(name + ": " + e.getMessage(), e);
+        }
+    }
+
+    private LeaseClient openEngine() {
         ClientThreads threads = new ClientThreads(this);
         ProviderConnection connection = new ProviderConnection(this, threads);
         try {

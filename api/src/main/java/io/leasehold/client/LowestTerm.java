@@ -4,6 +4,7 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.move.MoveRecord;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -30,12 +31,21 @@ final class LowestTerm {
         return spec.followsLowestTerm() ? known.get() : spec.term().getAsLong();
     }
 
-    /** After a refusal: whether the whole store has reached the term that the key demands. If only the key has, the refusal stands. */
+    /**
+     * After a refusal: whether the whole store has reached the term that the key demands. If only the key has, the refusal stands.
+     *
+     * @throws io.leasehold.UnsafeBackendException if a move has raised the term to keep this client out
+     */
     boolean hasReached(long demanded, Duration timeout) throws InterruptedException {
         if (known.get() < demanded) {
             long stored = provider.inspect(LeaseAdmin.CLEANUP, timeout)
                     .map(LeaseRecord::term)
                     .orElse(1L);
+            if (known.get() < stored) {
+                provider.inspect(MoveRecord.KEY, timeout)
+                        .flatMap(MoveRecord::in)
+                        .ifPresent(move -> move.requireOpen(stored));
+            }
             if (known.getAndAccumulate(stored, Math::max) < stored) {
                 LOG.info("the lowest term of the store is {}; leases that name no term use it from now on", stored);
             }

@@ -30,6 +30,8 @@ class ArchitectureTest {
 
     private static final String ROOT = "io.leasehold";
     private static final String INTERNAL = "io.leasehold.internal";
+    private static final String MOVE = "io.leasehold.move";
+    private static final String MOVING_CLIENT = "io.leasehold.internal.move";
     private static final String SPI = "io.leasehold.spi";
     private static final String CLIENT = "io.leasehold.client";
     private static final String RECIPE = "io.leasehold.recipe";
@@ -63,7 +65,9 @@ class ArchitectureTest {
         ARROWS.put(INTERNAL, List.of(ROOT));
         ARROWS.put(ROOT, List.of(INTERNAL));
         ARROWS.put(SPI, List.of(INTERNAL, ROOT));
-        ARROWS.put(CLIENT, List.of(ROOT, SPI));
+        ARROWS.put(MOVING_CLIENT, List.of(ROOT));
+        ARROWS.put(MOVE, List.of(ROOT, SPI, RECIPE, MOVING_CLIENT));
+        ARROWS.put(CLIENT, List.of(ROOT, SPI, MOVING_CLIENT));
         ARROWS.put(RECIPE, List.of(ROOT, SPI, CLIENT));
         ARROWS.put(SQL, List.of(ROOT));
         ARROWS.put(FENCING, List.of(ROOT, SQL));
@@ -82,7 +86,20 @@ class ArchitectureTest {
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
         ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE));
         ARROWS.put(
-                CLI, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, HISTORY, RECORD_STORE, LOCAL, RAFT, RAFT_MEMBER, TCK));
+                CLI,
+                List.of(
+                        ROOT,
+                        MOVE,
+                        SPI,
+                        CLIENT,
+                        RECIPE,
+                        FENCING,
+                        HISTORY,
+                        RECORD_STORE,
+                        LOCAL,
+                        RAFT,
+                        RAFT_MEMBER,
+                        TCK));
     }
 
     private static final JavaClasses OURS = new ClassFileImporter()

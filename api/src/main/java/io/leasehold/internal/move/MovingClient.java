@@ -1,0 +1,281 @@
+package io.leasehold.internal.move;
+
+import io.leasehold.Capability;
+import io.leasehold.Durations;
+import io.leasehold.HolderId;
+import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseListener;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderTraits;
+import io.leasehold.ProviderTraits.WaitBound;
+import io.leasehold.Watch;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** A client that holds each key in two stores, until the move between them is switched. From then on it uses the new store alone. Thread-safe. */
+public final class MovingClient implements LeaseClient {
+
+    private static final Duration FOREVER = Duration.ofDays(36_500);
+
+    private final Stores stores;
+    private final MovingLeases leases;
+    private final MovingView view;
+    private final HolderId holder;
+    private final Executor callbacks;
+    private final Optional<ExecutorService> ownThreads;
+    private final Set<MovingWatch> watches = ConcurrentHashMap.newKeySet();
+
+    private MovingClient(Optional<Store> old, Store next, HolderId holder, Optional<Executor> callbacks) {
+        this.ownThreads = callbacks.isPresent()
+                ? Optional.empty()
+                : Optional.of(Executors.newCachedThreadPool(MovingClient::daemon));
+        this.callbacks = callbacks.orElseGet(ownThreads::orElseThrow);
+        this.holder = holder;
+        this.leases = new MovingLeases(next.client(), this.callbacks);
+        this.stores = new Stores(old, next, () -> leases.soon(this::followMove));
+        this.view = new MovingView(stores);
+    }
+
+    private static Thread daemon(Runnable task) {
+        Thread thread = new Thread(task, "leasehold-move-callback");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /**
+     * Opens the client. If it throws, it has closed both stores. Both clients have the same holder, and run their callbacks on the calling thread.
+     *
+     * @param old opens the old store, unless the move is switched already
+     * @param waitsForStores whether an outage, or a move that was not begun, fails the opening. Otherwise each call finds that out
+     */
+    public static LeaseClient open(
+            Supplier<Store> old,
+            Store next,
+            HolderId holder,
+            Optional<Executor> callbacks,
+            List<LeaseListener> listeners,
+            boolean waitsForStores) {
+        Optional<Store> opened = Optional.empty();
+        MovingClient client = null;
+        try {
+            Optional<LeaseRecord> record = recordIn(next, waitsForStores);
+            boolean isSwitched = record.flatMap(MoveRecord::in)
+                    .filter(move -> !move.needsOldStore())
+                    .isPresent();
+            opened = isSwitched ? Optional.empty() : Optional.of(old.get());
+            client = new MovingClient(opened, next, holder, callbacks);
+            client.start(record, listeners, waitsForStores);
+            return client;
+        } catch (InterruptedException | RuntimeException | Error e) {
+            if (client != null) {
+                client.close();
+            }
+            opened.ifPresent(store -> store.client().close());
+            next.client().close();
+            if (e instanceof Error error) {
+                throw error;
+            } else if (e instanceof RuntimeException known) {
+                throw known;
+            }
+            Thread.currentThread().interrupt();
+            throw new LeaseUnavailableException("interrupted while the move was read", e);
+        }
+    }
+
+    private static Optional<LeaseRecord> recordIn(Store next, boolean waitsForStores) throws InterruptedException {
+        try {
+            return next.ask(client -> client.inspect(MoveRecord.KEY));
+        } catch (LeaseException | IllegalArgumentException e) {
+            if (waitsForStores) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    private void start(Optional<LeaseRecord> record, List<LeaseListener> listeners, boolean waitsForStores)
+            throws InterruptedException {
+        listeners.forEach(listener -> {
+            Watch unused = leases.listen(listener);
+        });
+        Watch unusedOfNew = stores.next.client().listen(leases::onNew);
+        stores.oldIfOpen().ifPresent(old -> {
+            Watch unused = old.client().listen(leases::onEither);
+        });
+        record.ifPresent(stores::learn);
+        if (waitsForStores) {
+            MoveRecord unused = stores.current();
+        }
+        if (!stores.isSwitched()) {
+            Watch unused = stores.next.client().watch(MoveRecord.KEY, stores::learn);
+        }
+    }
+
+    private void followMove() {
+        if (stores.next.client().isClosed()) {
+            return;
+        }
+        watches.forEach(MovingWatch::follow);
+        if (stores.isSwitched()) {
+            leases.all().forEach(MovingLease::dropOldPart);
+            stores.closeOld();
+        }
+    }
+
+    @Override
+    public Optional<Lease> tryAcquire(LeaseSpec spec) throws InterruptedException {
+        return tryAcquire(spec, Duration.ZERO);
+    }
+
+    @Override
+    public Lease acquire(LeaseSpec spec) throws InterruptedException {
+        return acquire(spec, FOREVER);
+    }
+
+    @Override
+    public Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        CompletableFuture<Lease> asked = acquireAsync(spec, timeout);
+        try {
+            return asked.get();
+        } catch (InterruptedException e) {
+            if (!asked.cancel(false) && !asked.isCompletedExceptionally()) {
+                CompletableFuture<Void> unused = asked.join().releaseAsync();
+            }
+            throw e;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Lease> acquireAsync(LeaseSpec spec, Duration timeout) {
+        return new MovingAcquire(stores, leases, spec, holder, Durations.min(timeout, FOREVER)).start();
+    }
+
+    @Override
+    public Optional<LeaseRecord> inspect(String key) throws InterruptedException {
+        return Optional.ofNullable(view.read(client ->
+                        client.inspect(key).map(record -> Map.of(key, record)).orElse(Map.of()))
+                .get(key));
+    }
+
+    @Override
+    public Map<String, LeaseRecord> inspectAll(Collection<String> keys) throws InterruptedException {
+        Map<String, LeaseRecord> found = view.read(client -> client.inspectAll(keys));
+        Map<String, LeaseRecord> inOrder = new LinkedHashMap<>();
+        keys.forEach(key -> Optional.ofNullable(found.get(key)).ifPresent(record -> inOrder.put(key, record)));
+        return inOrder;
+    }
+
+    @Override
+    public Watch watch(String key, Consumer<LeaseRecord> listener) {
+        MovingWatch watch = new MovingWatch(stores, LeaseSpec.requireKey(key), listener, callbacks, watches::remove);
+        watches.add(watch);
+        try {
+            watch.follow();
+            return watch;
+        } catch (RuntimeException e) {
+            watch.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public Watch listen(LeaseListener listener) {
+        return leases.listen(listener);
+    }
+
+    @Override
+    public List<Lease> held() {
+        return leases.all().stream()
+                .filter(Lease::isHeld)
+                .map(Lease.class::cast)
+                .toList();
+    }
+
+    @Override
+    public LeaseAdmin admin() {
+        LeaseAdmin unused = stores.next.client().admin(); // refuses a closed client, and a provider without one
+        return new MovingAdmin(stores, view);
+    }
+
+    @Override
+    public LeaseClock clock() {
+        return stores.next.client().clock();
+    }
+
+    @Override
+    public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
+        return stores.next.client().schedule(task, delay);
+    }
+
+    /** Until the switch, what both stores keep. */
+    @Override
+    public ProviderTraits traits() {
+        ProviderTraits next = stores.next.client().traits();
+        if (stores.isSwitched()) {
+            return next;
+        }
+        ProviderTraits old = stores.old().client().traits();
+        Set<Capability> both = new HashSet<>(next.capabilities());
+        both.retainAll(old.capabilities());
+        Map<Capability, String> withdrawn = new HashMap<>(old.withdrawn());
+        withdrawn.putAll(next.withdrawn());
+        return new ProviderTraits(
+                both,
+                withdrawn,
+                Durations.max(old.smallestTtl(), next.smallestTtl()),
+                Durations.min(old.largestTtl(), next.largestTtl()),
+                sum(old.wakeUpBound(), next.wakeUpBound()),
+                sum(old.takeoverBound(), next.takeoverBound()),
+                old.requestsPerTtlWaiting() + next.requestsPerTtlWaiting(),
+                Durations.max(old.pollInterval(), next.pollInterval()));
+    }
+
+    private static WaitBound sum(WaitBound one, WaitBound other) {
+        return new WaitBound(one.fixed().plus(other.fixed()), Math.min(1, one.shareOfTtl() + other.shareOfTtl()));
+    }
+
+    @Override
+    public boolean isClosed() {
+        return stores.next.client().isClosed();
+    }
+
+    @Override
+    public void close() {
+        leases.all().forEach(lease -> {
+            boolean unused = lease.resign();
+        });
+        watches.forEach(MovingWatch::close);
+        stores.closeOld();
+        stores.next.client().close();
+        ownThreads.ifPresent(ExecutorService::shutdown);
+    }
+}

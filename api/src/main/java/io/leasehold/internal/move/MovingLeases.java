@@ -1,0 +1,183 @@
+package io.leasehold.internal.move;
+
+import io.leasehold.Fence;
+import io.leasehold.HolderId;
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseId;
+import io.leasehold.LeaseListener;
+import io.leasehold.LossReason;
+import io.leasehold.Watch;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+
+/** The leases of a client that moves. It turns the events of their parts into those of whole leases. Thread-safe. */
+final class MovingLeases {
+
+    private final LeaseClient next;
+    private final Executor callbacks;
+    private final SerialTasks events;
+    private final List<LeaseListener> listeners = new CopyOnWriteArrayList<>();
+
+    /** By the lease id of each part. */
+    private final Map<LeaseId, Entry> byPart = new ConcurrentHashMap<>();
+
+    private final Set<MovingLease> pinned = ConcurrentHashMap.newKeySet();
+
+    /** Weak, so that the clients notice a lease which the application has dropped. */
+    private record Entry(Fence fence, List<LeaseId> parts, WeakReference<MovingLease> lease) {}
+
+    MovingLeases(LeaseClient next, Executor callbacks) {
+        this.next = next;
+        this.callbacks = callbacks;
+        this.events = new SerialTasks(callbacks);
+    }
+
+    Watch listen(LeaseListener listener) {
+        LeaseListener own = listener::onEvent; // a listener may be added twice
+        listeners.add(own);
+        return () -> listeners.remove(own);
+    }
+
+    void emit(LeaseEvent event) {
+        listeners.forEach(listener -> events.execute(() -> listener.onEvent(event)));
+    }
+
+    /** Tells of a lease that the application is about to get. */
+    void granted(MovingLease lease, HolderId holder, Duration waited) {
+        long now = next.clock().nanoTime();
+        Duration remaining = lease.parts().stream()
+                .map(Lease::remaining)
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+        emit(new LeaseEvent.Granted(lease.fence(), holder, now + remaining.toNanos(), waited, now));
+        List<LeaseId> parts =
+                lease.parts().stream().map(part -> part.fence().leaseId()).toList();
+        Entry entry = new Entry(lease.fence(), parts, new WeakReference<>(lease));
+        parts.forEach(part -> byPart.put(part, entry));
+    }
+
+    void pin(MovingLease lease) {
+        pinned.add(lease);
+        if (!lease.isHeld()) {
+            pinned.remove(lease);
+        }
+    }
+
+    void ended(MovingLease lease, LossReason reason, Duration held) {
+        pinned.remove(lease);
+        end(lease.fence(), reason, held);
+    }
+
+    private void end(Fence fence, LossReason reason, Duration held) {
+        Entry entry = byPart.remove(fence.leaseId());
+        if (entry != null) {
+            entry.parts().forEach(byPart::remove);
+            long now = next.clock().nanoTime();
+            emit(
+                    reason == LossReason.RESIGNED
+                            ? new LeaseEvent.Released(fence, held, now)
+                            : new LeaseEvent.Lost(fence, reason, held, now));
+        }
+    }
+
+    List<MovingLease> all() {
+        return byPart.values().stream()
+                .distinct()
+                .flatMap(entry -> Stream.ofNullable(entry.lease().get()))
+                .toList();
+    }
+
+    /** Takes an event of the new store's client. Attempts have the lease ids that their leases get. Does not block. */
+    void onNew(LeaseEvent event) {
+        if (event instanceof LeaseEvent.Extended extended) {
+            Entry entry = byPart.get(extended.fence().leaseId());
+            MovingLease lease = entry == null ? null : entry.lease().get();
+            if (lease != null) {
+                long now = next.clock().nanoTime();
+                Duration remaining = lease.parts().stream()
+                        .map(Lease::remaining)
+                        .min(Comparator.naturalOrder())
+                        .orElseThrow();
+                emit(new LeaseEvent.Extended(lease.fence(), now + remaining.toNanos(), extended.took(), now));
+            }
+        } else if (event instanceof LeaseEvent.AttemptSent
+                || event instanceof LeaseEvent.Refused
+                || event instanceof LeaseEvent.ReleaseAnswered) {
+            emit(event);
+        } else {
+            onEither(event);
+        }
+    }
+
+    /** Takes an event of either client. Does not block. */
+    void onEither(LeaseEvent event) {
+        if (event instanceof LeaseEvent.CapabilityWithdrawn) {
+            emit(event);
+        } else if (event instanceof LeaseEvent.BeatMissed missed) {
+            Entry entry = byPart.get(missed.fence().leaseId());
+            if (entry != null) {
+                emit(new LeaseEvent.BeatMissed(
+                        entry.fence(), missed.remaining(), missed.took(), missed.cause(), missed.nanoTime()));
+            }
+        } else if (event instanceof LeaseEvent.Lost lost) {
+            partEnded(lost.fence(), lost.reason(), lost.held());
+        } else if (event instanceof LeaseEvent.Released released) {
+            partEnded(released.fence(), LossReason.RESIGNED, released.held());
+        }
+    }
+
+    private void partEnded(Fence part, LossReason reason, Duration held) {
+        Entry entry = byPart.get(part.leaseId());
+        if (entry == null) {
+            return;
+        }
+        MovingLease lease = entry.lease().get();
+        if (lease == null) {
+            end(entry.fence(), reason, held);
+        } else {
+            soon(
+                    () -> { // not here, where the client may hold its locks
+                        boolean unused = lease.settle();
+                    });
+        }
+    }
+
+    /** Runs a task on a thread of the client, or on one of the callbacks if the client closes first. */
+    void soon(Runnable task) {
+        AtomicBoolean isBegun = new AtomicBoolean();
+        Runnable once = () -> {
+            if (!isBegun.getAndSet(true)) {
+                task.run();
+            }
+        };
+        CompletableFuture<Void> unused = schedule(once, Duration.ZERO).exceptionally(error -> {
+            new SerialTasks(callbacks).execute(once);
+            return null;
+        });
+    }
+
+    /** Runs a task on a thread of the client, unless the client closes first. */
+    void later(Runnable task, Duration delay) {
+        CompletableFuture<Void> unused = schedule(task, delay);
+    }
+
+    private CompletableFuture<Void> schedule(Runnable task, Duration delay) {
+        try {
+            return next.schedule(task, delay);
+        } catch (IllegalStateException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+}

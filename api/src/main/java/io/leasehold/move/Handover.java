@@ -1,0 +1,118 @@
+package io.leasehold.move;
+
+import io.leasehold.Durations;
+import io.leasehold.Lease;
+import io.leasehold.LeaseRecord;
+import io.leasehold.internal.move.MoveRecord;
+import io.leasehold.recipe.RecipeKey;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** What is left to do when the old store is closed, before the new one may decide alone. */
+final class Handover {
+
+    /** The attribute in which a scheduled job notes its last run. */
+    private static final String LAST_RUN = "firing";
+
+    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
+
+    private final MoveParty old;
+    private final MoveParty next;
+    private final MoveRecord move;
+
+    Handover(MoveParty old, MoveParty next, MoveRecord move) {
+        this.old = old;
+        this.next = next;
+        this.move = move;
+    }
+
+    /**
+     * Waits for proof that nobody holds a key in the old store alone. The raised term ends such a lease at its next heartbeat.
+     *
+     * @return the records of those that are still there after two of their ttl
+     */
+    List<LeaseRecord> awaitHoldersOfOldAlone() throws InterruptedException {
+        List<LeaseRecord> left = old.find(this::isHeldInOldAlone);
+        Duration longestTtl = left.stream()
+                .map(LeaseRecord::ttl)
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+        Deadline deadline = new Deadline(
+                Durations.min(longestTtl.multipliedBy(2), LONGEST_WAIT),
+                old.client().clock());
+        while (!left.isEmpty()) {
+            boolean isLastRound = deadline.isOver();
+            List<LeaseRecord> still = new ArrayList<>();
+            for (LeaseRecord record : left) {
+                afterTry(record).ifPresent(still::add);
+            }
+            left = still;
+            if (isLastRound || left.isEmpty()) {
+                break;
+            }
+            old.pause(PAUSE);
+        }
+        return left;
+    }
+
+    private boolean isHeldInOldAlone(LeaseRecord record) {
+        return record.namesLease() && move.markIn(record.attributes()).isEmpty();
+    }
+
+    /** Only a grant proves that a holder is dead. It keeps the attributes, which may note a scheduled run. */
+    private Optional<LeaseRecord> afterTry(LeaseRecord held) throws InterruptedException {
+        Optional<LeaseRecord> now = old.client().inspect(held.key()).filter(this::isHeldInOldAlone);
+        if (now.isEmpty()) {
+            return now;
+        }
+        Optional<Lease> freed = old.client()
+                .tryAcquire(old.spec(held.key(), now.get().term(), now.get().attributes()));
+        freed.ifPresent(Lease::close);
+        return freed.isPresent() ? Optional.empty() : now;
+    }
+
+    /** Two things outlast a lease: which seats of a group may be taken, and which scheduled run was the last. */
+    void copyWhatRecipesRemember() throws InterruptedException {
+        for (LeaseRecord record : old.find(found -> isSizeOfGroup(found) || notesRunInOldAlone(found))) {
+            if (isSizeOfGroup(record)) {
+                LeaseRecord unused =
+                        next.client().admin().publishTerm(record.key(), move.term() + 1, MoveParty.TIMEOUT);
+            } else {
+                copyNote(record);
+            }
+        }
+    }
+
+    private static boolean isSizeOfGroup(LeaseRecord record) {
+        return RecipeKey.parse(record.key())
+                .filter(key -> key.part() == RecipeKey.Part.SIZE && key.number() > 0)
+                .isPresent();
+    }
+
+    private boolean notesRunInOldAlone(LeaseRecord record) {
+        return record.attributes().containsKey(LAST_RUN)
+                && move.markIn(record.attributes()).isEmpty();
+    }
+
+    /** Whoever has the key in the new store now, or has had it in the old one since, writes a later note. */
+    private void copyNote(LeaseRecord noted) throws InterruptedException {
+        Optional<LeaseRecord> present = next.client().inspect(noted.key());
+        boolean isMissing = present.filter(record -> record.attributes().equals(noted.attributes()))
+                .isEmpty();
+        if (isMissing
+                && old.client()
+                        .inspect(noted.key())
+                        .filter(this::notesRunInOldAlone)
+                        .isPresent()) {
+            long term = Math.max(move.term(), present.map(LeaseRecord::term).orElse(1L));
+            next.client()
+                    .tryAcquire(next.spec(noted.key(), term, noted.attributes()))
+                    .ifPresent(Lease::close);
+        }
+    }
+}
