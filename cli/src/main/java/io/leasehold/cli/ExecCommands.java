@@ -273,8 +273,9 @@ final class ExecCommands {
                 throws IOException, InterruptedException {
             // the child process comes first, because the record of the lease names its session
             try (ChildProcess child = prepareChild();
-                    LeaseClient client = LeaseClient.builder()
-                            .uri(resolveFor(child.session(), System.getenv()))
+                    LeaseClient client = clientOf(
+                                    resolve("", System.getenv()),
+                                    uri -> forCommand(uri, child.session(), System.getenv()))
                             .holder(holder)
                             .keepLeasesAtShutdown()
                             .open()) {

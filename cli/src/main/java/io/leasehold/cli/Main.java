@@ -43,7 +43,7 @@ public final class Main {
 
     /** In the order of {@code --help}. */
     static final List<String> COMMANDS = List.of(
-            "exec elect gate inspect list watch top ui doctor load revoke forget prune export import raft providers check tck completion help"
+            "exec elect gate inspect list watch top ui doctor load revoke forget prune export import move raft providers check tck completion help"
                     .split(" ", -1));
 
     private static final List<String> WITH_JOB = List.of("exec", "elect", "gate");
@@ -152,6 +152,7 @@ public final class Main {
             case "prune" -> new PruneCommand();
             case "export" -> new AdminCommands.ExportCommand();
             case "import" -> new AdminCommands.ImportCommand();
+            case "move" -> new MoveCommand();
             case "raft" -> new CommandLine(new RaftCommand(console)).addSubcommand(new RaftCommand.Start(console));
             case "providers" -> new ProvidersCommand();
             case "check" -> new CheckCommand();

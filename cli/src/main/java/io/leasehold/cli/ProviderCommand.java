@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -35,6 +36,26 @@ abstract class ProviderCommand extends BaseCommand {
     @Nullable
     Path providerFile;
 
+    @Option(names = "--moving-to", paramLabel = "URI", description = """
+            The new store, while leases move there; see 'leasehold move'. Default: $LEASEHOLD_MOVING_TO.""")
+    @Nullable
+    String movingTo;
+
+    /** The URI of the new store, if the user gave one. */
+    final Optional<String> newStore() {
+        return Optional.ofNullable(movingTo)
+                .or(() -> Optional.ofNullable(System.getenv("LEASEHOLD_MOVING_TO"))
+                        .filter(uri -> !uri.isBlank()))
+                .map(ProviderSettings::strip);
+    }
+
+    /** Prepares a client of that store, and of the new one if there is a move. */
+    final LeaseClient.Builder clientOf(String uri, UnaryOperator<String> withSettings) {
+        LeaseClient.Builder builder = LeaseClient.builder().uri(withSettings.apply(uri));
+        newStore().map(withSettings).ifPresent(builder::movingTo);
+        return builder;
+    }
+
     /** Opens a client of the provider. */
     final LeaseClient open() {
         return client("").open();
@@ -42,7 +63,7 @@ abstract class ProviderCommand extends BaseCommand {
 
     /** Prepares a client for the URI that is a parameter of the command. If it is empty, the options count. */
     final LeaseClient.Builder client(String parameter) {
-        return LeaseClient.builder().uri(resolve(parameter, System.getenv()));
+        return clientOf(resolve(parameter, System.getenv()), UnaryOperator.identity());
     }
 
     /** The URI that the user gave, or the default. */
@@ -98,8 +119,7 @@ abstract class ProviderCommand extends BaseCommand {
      * of COMMAND: when this process dies, it gives the key to others only after COMMAND has ended. And it must know where to
      * remember what it saw, because a command that tries once does not see for long.
      */
-    final String resolveFor(OptionalLong session, Map<String, String> environment) {
-        String uri = resolve("", environment);
+    static String forCommand(String uri, OptionalLong session, Map<String, String> environment) {
         if (!uri.startsWith("file:")) {
             return uri;
         }

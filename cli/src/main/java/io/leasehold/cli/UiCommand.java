@@ -137,8 +137,7 @@ final class UiCommand extends ProviderCommand {
         System.setProperty("sun.net.httpserver.maxRspTime", "60");
         HttpServer server = bind(address);
         ExecutorService threads = Executors.newFixedThreadPool(BROWSERS_AT_A_TIME);
-        try (LeaseClient client =
-                LeaseClient.builder().uri(uri).connectInBackground().open()) {
+        try (LeaseClient client = client("").connectInBackground().open()) {
             names.addAll(List.of("localhost", address.getHost()));
             names.replaceAll(name -> name.toLowerCase(Locale.ROOT));
             providerName = ProviderSettings.parse(uri).toString();

@@ -76,12 +76,12 @@ class ProviderCommandTest {
         Map<String, String> environment =
                 Map.of("HOME", "/home/ann", "LEASEHOLD_PROVIDER", "file:///a?durability=restart");
         String observations = "observations=/home/ann/.local/state/leasehold/observations";
-        assertThat(command.resolveFor(OptionalLong.of(7), environment))
+        assertThat(resolveFor(OptionalLong.of(7), environment))
                 .isEqualTo("file:///a?durability=restart&" + observations + "&companion=7");
         command.provider = "file:///a";
-        assertThat(command.resolveFor(OptionalLong.empty(), environment)).isEqualTo("file:///a?" + observations);
+        assertThat(resolveFor(OptionalLong.empty(), environment)).isEqualTo("file:///a?" + observations);
         command.provider = "redis://h";
-        assertThat(command.resolveFor(OptionalLong.of(7), environment)).isEqualTo("redis://h");
+        assertThat(resolveFor(OptionalLong.of(7), environment)).isEqualTo("redis://h");
     }
 
     @Test
@@ -98,8 +98,12 @@ class ProviderCommandTest {
 
     @Test
     void anEnvironmentFileWithCrlfNamesTheSameDirectories() {
-        assertThat(command.resolveFor(
+        assertThat(resolveFor(
                         OptionalLong.empty(), Map.of("XDG_STATE_HOME", "/s\r", "LEASEHOLD_PROVIDER", " file:///a\r")))
                 .isEqualTo("file:///a?observations=/s/leasehold/observations");
+    }
+
+    private String resolveFor(OptionalLong session, Map<String, String> environment) {
+        return ProviderCommand.forCommand(command.resolve("", environment), session, environment);
     }
 }
