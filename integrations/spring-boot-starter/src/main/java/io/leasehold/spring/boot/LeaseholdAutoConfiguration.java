@@ -99,7 +99,12 @@ public class LeaseholdAutoConfiguration {
         } else {
             builder.provider(own);
         }
-        if (own != null || properties.uri() == null || ApplicationDatabase.isDatabase(properties.uri())) {
+        Optional<String> newStore = Optional.ofNullable(limits.movingTo()).filter(uri -> !uri.isBlank());
+        newStore.ifPresent(builder::movingTo);
+        if (own != null
+                || properties.uri() == null
+                || newStore.filter(ApplicationDatabase::isDatabase).isPresent()
+                || ApplicationDatabase.isDatabase(properties.uri())) {
             Migrations.runFirst(beans);
         }
         closeAfterJobs(beans);

@@ -14,6 +14,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param gatePrunePrefixes how the keys begin whose rows are deleted from the gate once the store has forgotten them, such as order/. A star stands for all keys
  * @param gatePruneInterval the longest time between two prunings of an instance
  * @param shareHeartbeatsFrom from how many leases on one request extends them all
+ * @param movingTo the URI of the new store, while the leases move there
  */
 @ConfigurationProperties("leasehold")
 record LeaseholdLimits(
@@ -21,4 +22,12 @@ record LeaseholdLimits(
         @DefaultValue("10s") Duration gateTimeout,
         @DefaultValue List<String> gatePrunePrefixes,
         @DefaultValue("1h") Duration gatePruneInterval,
-        @DefaultValue("8") int shareHeartbeatsFrom) {}
+        @DefaultValue("8") int shareHeartbeatsFrom,
+        @Nullable String movingTo) {
+
+    /** Leaves out the URI, which may have a password. */
+    @Override
+    public String toString() {
+        return "LeaseholdLimits[atMostFor=" + atMostFor + ", gateTimeout=" + gateTimeout + "]";
+    }
+}
