@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
@@ -308,6 +309,18 @@ final class Benchmarks implements Callable<Integer> {
             new ShortLivedKeyBenchmarks(
                             started == null ? server.uri : started.uri(), server.keys, count, threads, interval, rest)
                     .print(spec.commandLine().getOut());
+        }
+    }
+
+    @Command(
+            name = "move",
+            description = "Starts Redis and PostgreSQL, and measures a lease in each and in both, as during a move.",
+            mixinStandardHelpOptions = true)
+    void move() throws Exception {
+        try (Server old = Objects.requireNonNull(Suites.SERVERS.get("redis")).call();
+                Server next =
+                        Objects.requireNonNull(Suites.SERVERS.get("postgresql")).call()) {
+            MoveBenchmarks.print(old.uri(), next.uri(), spec.commandLine().getOut());
         }
     }
 
