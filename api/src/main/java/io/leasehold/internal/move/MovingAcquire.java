@@ -88,7 +88,7 @@ final class MovingAcquire {
 
     private void askNew(MoveRecord move) {
         if (!move.needsOldStore()) {
-            await(stores.next, spec, this::gotNew, this::fail);
+            await(stores.next, withoutMinimumHold(), this::gotNew, this::fail);
             return;
         }
         requireNoOwnTerm();
@@ -177,7 +177,7 @@ final class MovingAcquire {
                 lease.dropOldPart();
             }
             spec.atMostFor().ifPresent(lease::holdAtMostFor);
-            if (!spec.minimumHold().isZero() && !result.isDone()) {
+            if (!spec.minimumHold().isZero()) {
                 lease.holdAtLeastFor(spec.minimumHold());
             }
             lease.requireHeld(Duration.ZERO);
@@ -188,7 +188,9 @@ final class MovingAcquire {
                     : e;
         }
         if (!result.complete(lease)) {
-            lease.close();
+            try (lease) {
+                lease.holdAtLeastFor(Duration.ZERO);
+            }
         }
     }
 

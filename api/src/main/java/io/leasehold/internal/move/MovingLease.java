@@ -150,15 +150,20 @@ final class MovingLease implements Lease {
     @Override
     public Duration remaining() {
         while (isHeld()) {
-            Duration least = parts().stream()
-                    .map(Lease::remaining)
-                    .min(Comparator.naturalOrder())
-                    .orElseThrow();
+            Duration least = leastOfParts();
             if (!least.isZero()) {
                 return least;
             }
         }
         return Duration.ZERO;
+    }
+
+    /** Takes no lock, and ends nothing. */
+    Duration leastOfParts() {
+        return parts().stream()
+                .map(Lease::remaining)
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.leasehold.internal.move;
 
 import io.leasehold.Fence;
 import io.leasehold.HolderId;
-import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
@@ -11,7 +10,6 @@ import io.leasehold.LossReason;
 import io.leasehold.Watch;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +24,6 @@ import java.util.stream.Stream;
 final class MovingLeases {
 
     private final LeaseClient next;
-    private final Executor callbacks;
     private final SerialTasks events;
     private final List<LeaseListener> listeners = new CopyOnWriteArrayList<>();
 
@@ -40,7 +37,6 @@ final class MovingLeases {
 
     MovingLeases(LeaseClient next, Executor callbacks) {
         this.next = next;
-        this.callbacks = callbacks;
         this.events = new SerialTasks(callbacks);
     }
 
@@ -57,10 +53,7 @@ final class MovingLeases {
     /** Tells of a lease that the application is about to get. */
     void granted(MovingLease lease, HolderId holder, Duration waited) {
         long now = next.clock().nanoTime();
-        Duration remaining = lease.parts().stream()
-                .map(Lease::remaining)
-                .min(Comparator.naturalOrder())
-                .orElseThrow();
+        Duration remaining = lease.leastOfParts();
         emit(new LeaseEvent.Granted(lease.fence(), holder, now + remaining.toNanos(), waited, now));
         List<LeaseId> parts =
                 lease.parts().stream().map(part -> part.fence().leaseId()).toList();
@@ -106,10 +99,7 @@ final class MovingLeases {
             MovingLease lease = entry == null ? null : entry.lease().get();
             if (lease != null) {
                 long now = next.clock().nanoTime();
-                Duration remaining = lease.parts().stream()
-                        .map(Lease::remaining)
-                        .min(Comparator.naturalOrder())
-                        .orElseThrow();
+                Duration remaining = lease.leastOfParts();
                 emit(new LeaseEvent.Extended(lease.fence(), now + remaining.toNanos(), extended.took(), now));
             }
         } else if (event instanceof LeaseEvent.AttemptSent
@@ -154,7 +144,7 @@ final class MovingLeases {
         }
     }
 
-    /** Runs a task on a thread of the client, or on one of the callbacks if the client closes first. */
+    /** Runs a task on a thread of the client, or on the closing thread if the client closes first. */
     void soon(Runnable task) {
         AtomicBoolean isBegun = new AtomicBoolean();
         Runnable once = () -> {
@@ -163,7 +153,7 @@ final class MovingLeases {
             }
         };
         CompletableFuture<Void> unused = schedule(once, Duration.ZERO).exceptionally(error -> {
-            new SerialTasks(callbacks).execute(once);
+            once.run();
             return null;
         });
     }

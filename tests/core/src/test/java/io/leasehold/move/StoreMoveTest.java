@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -341,5 +342,31 @@ class StoreMoveTest {
         assertThatThrownBy(() -> both(first, second).tryAcquire(spec("db").term(7)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll("a term of its own", "leasehold export");
+    }
+
+    @Test
+    void closingTheClientEndsItsLeasesAndItsWaitsInBothStores() throws Exception {
+        there.begin();
+        LeaseClient moving = both(first, second);
+        LeaseClient old = only(first);
+        Lease blocker = old.acquire(spec("busy"), WAIT);
+        Lease lease = moving.acquire(spec("job"), WAIT);
+        List<CompletableFuture<Lease>> waits = List.of(
+                moving.acquireAsync(spec("busy"), Duration.ofHours(1)),
+                moving.acquireAsync(spec("job"), Duration.ofHours(1)));
+        await().atMost(WAIT)
+                .until(() -> !old.inspect(blocker.key()).orElseThrow().queue().isEmpty());
+
+        moving.close();
+
+        assertThat(lease.ended()).succeedsWithin(WAIT).isEqualTo(LossReason.RESIGNED);
+        assertThat(waits)
+                .allSatisfy(wait -> assertThat(wait)
+                        .failsWithin(WAIT)
+                        .withThrowableOfType(ExecutionException.class)
+                        .withCauseInstanceOf(IllegalStateException.class));
+        assertThat(only(second).admin().list("", WAIT)).noneMatch(LeaseRecord::namesLease);
+        assertThat(old.tryAcquire(spec("job"))).isPresent();
+        assertThatThrownBy(() -> moving.tryAcquire(spec("job"))).isInstanceOf(IllegalStateException.class);
     }
 }
