@@ -3,6 +3,7 @@ module io.leasehold.recordstore {
     requires transitive io.leasehold;
     requires com.fasterxml.jackson.databind;
 
+    exports io.leasehold.manifest;
     exports io.leasehold.recordstore.json;
     exports io.leasehold.recordstore.spi;
 }

@@ -28,9 +28,9 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
  */
 public final class S3ProviderFactory extends RecordStoreFactory {
 
-    private static final Setting<String> REGION =
+    static final Setting<String> REGION =
             Setting.text("region", "", "The AWS region, such as eu-west-1; empty for the one of the SDK's own chain.");
-    private static final Setting<String> ENDPOINT =
+    static final Setting<String> ENDPOINT =
             Setting.text("endpoint", "", "Another server than Amazon's, such as http://localhost:9000.");
     private static final Setting<Duration> REDDB_TTL = Setting.duration(
             "reddb-ttl",
@@ -113,7 +113,8 @@ public final class S3ProviderFactory extends RecordStoreFactory {
         }
     }
 
-    private static S3Client open(ProviderSettings settings) {
+    /** Builds a client for the settings {@code region} and {@code endpoint}. */
+    static S3Client open(ProviderSettings settings) {
         String endpoint = settings.get(ENDPOINT);
         if (!endpoint.matches("|(?i)https?://.+")) {
             throw new IllegalArgumentException(

@@ -1,14 +1,13 @@
 package io.leasehold.s3;
 
+import static io.leasehold.s3.ConditionalWrites.PRECONDITION_FAILED;
+import static io.leasehold.s3.ConditionalWrites.once;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.Capability;
-import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
-import io.leasehold.UnsafeBackendException;
-import io.leasehold.internal.Causes;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
@@ -17,7 +16,6 @@ import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
 import io.leasehold.recordstore.spi.Retries;
 import io.leasehold.spi.Deadline;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,29 +27,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.ResponseBytes;
-import software.amazon.awssdk.core.SdkPlugin;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.interceptor.Context;
-import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
-import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
-import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.Abortable;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.S3ServiceClientConfiguration;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
-import software.amazon.awssdk.services.s3.model.PutObjectRequest;
-import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
-import software.amazon.awssdk.utils.Md5Utils;
 
 /** Keeps each record in one object, whose ETag is the version. A write or a deletion has the condition that the object still has this ETag. */
 final class S3RecordStore implements RecordStore {
@@ -59,44 +43,15 @@ final class S3RecordStore implements RecordStore {
     /** Each object begins with a random field: the ETag is a hash of the content, and no version may come again. */
     private static final String UNIQUE = "^\\{\"write\":\"[^\"]*\",";
 
-    private static final int PRECONDITION_FAILED = 412;
-
-    /** The SDK counts in milliseconds, and refuses zero. */
-    private static final Duration SHORTEST = Duration.ofMillis(1);
-
     /** Below the 50 connections that a client of the SDK has. */
     private static final int AT_A_TIME = 32;
 
     /** Together with the reads, they leave connections for heartbeats. */
     private static final int DELETIONS_AT_A_TIME = 8;
 
-    /** MinIO closes the connection after it has refused a write, and does not say so. The next write on it would get no answer. */
-    private static final ExecutionInterceptor CLOSE_IF_REFUSED = new ExecutionInterceptor() {
-        @Override
-        public Optional<InputStream> modifyHttpResponseContent(
-                Context.ModifyHttpResponse answer, ExecutionAttributes unused) {
-            Optional<InputStream> content = answer.responseBody();
-            if (answer.httpResponse().statusCode() == PRECONDITION_FAILED
-                    && content.isPresent()
-                    && content.get() instanceof Abortable connection) {
-                connection.abort();
-                return Optional.of(InputStream.nullInputStream());
-            }
-            return content;
-        }
-    };
-
-    /** They have no Object Lock, and refuse {@code Content-MD5}. */
-    private static final Pattern DIRECTORY_BUCKET = Pattern.compile(".*--xa?-s3");
-
-    /** Also for the application's client: no retries, and no checksum but MD5, because many servers know no other or take only one. */
-    private static final SdkPlugin ONCE = client -> ((S3ServiceClientConfiguration.Builder) client)
-            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-            .overrideConfiguration(override ->
-                    override.retryStrategy(AwsRetryStrategy.doNotRetry()).addExecutionInterceptor(CLOSE_IF_REFUSED));
-
     private final S3Client s3;
     private final String bucket;
+    private final ConditionalWrites writes;
     private final ObjectNames names;
     private final Optional<Duration> redDbTtl;
     private final UnaryOperator<StoreFeatures.Builder> readCosts;
@@ -121,44 +76,14 @@ final class S3RecordStore implements RecordStore {
         this.readCosts = readCosts;
         this.s3 = s3;
         this.bucket = bucket;
+        this.writes = new ConditionalWrites(s3, bucket);
         this.names = new ObjectNames(folder, redDbTtl.isPresent());
         this.redDbTtl = redDbTtl;
     }
 
     /** Refuses a server that ignores a condition. Writes an object that is no record. */
     void requireConditions(Deadline deadline) throws Exception {
-        boolean unused = isProbeApplied("If-None-Match", Version.ABSENT, deadline); // from now on the object is there
-        if (isProbeApplied("If-None-Match", Version.ABSENT, deadline)) {
-            throw ignored("If-None-Match");
-        }
-        if (isProbeApplied("If-Match", new Version("\"another\""), deadline)) {
-            throw ignored("If-Match");
-        }
-    }
-
-    /** The object is always empty, so it does no harm if a write of it arrives twice. */
-    private boolean isProbeApplied(String condition, Version expected, Deadline deadline) throws Exception {
-        String object = names.folder() + "conditions";
-        Predicate<RuntimeException> mayRepeat = error -> S3Errors.isPassing(error) || Causes.isServerDown(error);
-        try {
-            return requests.send(deadline.left(), () -> put(object, expected, "", mayRepeat, deadline.left()))
-                    .isPresent();
-        } catch (S3Exception e) {
-            if (S3Errors.isNotImplemented(e)) {
-                throw new UnsafeBackendException(
-                        "the condition " + condition + " of writes to bucket '" + bucket + "'",
-                        "a server that does not implement it: " + e.getMessage(),
-                        "a server that keeps it");
-            }
-            throw e;
-        }
-    }
-
-    private UnsafeBackendException ignored(String condition) {
-        return new UnsafeBackendException(
-                "the condition " + condition + " of writes to bucket '" + bucket + "'",
-                "a server that ignores it, so two clients could hold one lease",
-                "a server that keeps it");
+        writes.requireConditions(names.folder() + "conditions", "two clients could hold one lease", requests, deadline);
     }
 
     /** Lets this store delete records, if the server and the client's rights allow that without loss. */
@@ -198,13 +123,6 @@ final class S3RecordStore implements RecordStore {
         }
     }
 
-    private static AwsRequestOverrideConfiguration once(Duration timeout) {
-        return AwsRequestOverrideConfiguration.builder()
-                .apiCallTimeout(Durations.max(timeout, SHORTEST))
-                .addPlugin(ONCE)
-                .build();
-    }
-
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
         return requests.send(timeout, () -> write(key, expected, record, timeout));
@@ -228,28 +146,7 @@ final class S3RecordStore implements RecordStore {
     Optional<Version> put(
             String object, Version expected, String content, Predicate<RuntimeException> mayRepeat, Duration timeout)
             throws InterruptedException {
-        PutObjectRequest.Builder put = PutObjectRequest.builder().bucket(bucket).key(object);
-        if (!DIRECTORY_BUCKET.matcher(bucket).matches()) {
-            put.contentMD5(Md5Utils.md5AsBase64(content.getBytes(UTF_8))); // Object Lock needs a checksum
-        }
-        if (expected.equals(Version.ABSENT)) {
-            put.ifNoneMatch("*");
-        } else {
-            put.ifMatch(expected.text());
-        }
-        try {
-            PutObjectResponse written = Retries.within(
-                    timeout,
-                    mayRepeat,
-                    left -> s3.putObject(
-                            put.overrideConfiguration(once(left)).build(), RequestBody.fromString(content)));
-            return Optional.of(new Version(written.eTag()));
-        } catch (S3Exception e) {
-            if (e.statusCode() == PRECONDITION_FAILED || e instanceof NoSuchKeyException) {
-                return Optional.empty();
-            }
-            throw S3Errors.ofWrite(bucket + "/" + object, e);
-        }
+        return writes.put(object, expected, content, mayRepeat, timeout);
     }
 
     @Override

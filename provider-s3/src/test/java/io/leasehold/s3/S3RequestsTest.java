@@ -9,11 +9,13 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.leasehold.Capability;
+import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.manifest.FencedManifest;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.tck.FaultProxy;
@@ -259,5 +261,29 @@ class S3RequestsTest {
     void whatTheChainOfCredentialsLoadsByNameIsThere(String name) {
         assertThatCode(() -> Class.forName("software.amazon.awssdk.services." + name))
                 .doesNotThrowAnyException();
+    }
+
+    @Test
+    void aManifestIsNotTouchedOnAServerThatIgnoresIfMatch() {
+        answers.addAll(List.of(OK, REFUSED, OK));
+        try (FencedManifest manifest = FencedManifest.of(S3ManifestStore.open(uri().replace("?", "/MANIFEST?")))) {
+            assertThatThrownBy(() -> manifest.enter(Fence.parse("1-1:" + "0".repeat(32) + ":orders")))
+                    .isInstanceOf(UnsafeBackendException.class)
+                    .hasMessageContainingAll("If-Match", "ignores it, so a late writer could undo a commit");
+        }
+        assertThat(requests).hasSize(3);
+    }
+
+    @Test
+    void theUriOfAManifestNamesAnObjectAndNoSettingOfLeases() {
+        assertThatThrownBy(() -> S3ManifestStore.open(uri()))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("name no manifest");
+        assertThatThrownBy(() -> S3ManifestStore.open(uri().replace("?", "/MANIFEST?forget-keys=on&")))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("forget-keys");
+        assertThatThrownBy(() -> S3ManifestStore.open("file:///data/MANIFEST"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("s3://bucket/key");
     }
 }

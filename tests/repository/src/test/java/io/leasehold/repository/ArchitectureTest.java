@@ -41,6 +41,7 @@ class ArchitectureTest {
     private static final String HISTORY = "io.leasehold.history";
     private static final String RECORD_STORE = "io.leasehold.recordstore";
     private static final String RECORD_JSON = "io.leasehold.recordstore.json";
+    private static final String MANIFEST = "io.leasehold.manifest";
     private static final String LOCAL = "io.leasehold.local";
     private static final String ETCD = "io.leasehold.etcd";
     private static final String ZOOKEEPER = "io.leasehold.zookeeper";
@@ -74,17 +75,18 @@ class ArchitectureTest {
         ARROWS.put(TESTING, List.of(ROOT, SPI, CLIENT, RECORD_STORE));
         ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
         ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));
+        ARROWS.put(MANIFEST, List.of(ROOT, SPI));
         ARROWS.put(LOCAL, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(ETCD, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(ZOOKEEPER, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(DYNAMODB, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
         ARROWS.put(REDIS, List.of(ROOT, SPI, RECORD_STORE));
         ARROWS.put(JDBC, List.of(ROOT, SPI, SQL, RECORD_STORE));
-        ARROWS.put(S3, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
+        ARROWS.put(S3, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, MANIFEST));
         ARROWS.put(KUBERNETES, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
         ARROWS.put(RAFT, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
-        ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE));
+        ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE, MANIFEST));
         ARROWS.put(
                 CLI,
                 List.of(
