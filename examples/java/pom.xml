@@ -27,6 +27,11 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-api</artifactId>
     </dependency>
+    <!-- The store keeps its manifest in a file or in a bucket. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-s3</artifactId>
+    </dependency>
     <!-- An application needs one of these. -->
     <dependency>
       <groupId>io.leasehold</groupId>
@@ -100,6 +105,23 @@
       <scope>runtime</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- For MinIO. The processes that a test starts inherit them. -->
+          <environmentVariables>
+            <AWS_ACCESS_KEY_ID>local</AWS_ACCESS_KEY_ID>
+            <AWS_SECRET_ACCESS_KEY>localsecret</AWS_SECRET_ACCESS_KEY>
+            <AWS_REGION>eu-west-1</AWS_REGION>
+            <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+          </environmentVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <!-- For ./run, which starts the example from the jars named here. -->

@@ -2,6 +2,7 @@ package io.leasehold.examples.store;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
+import io.leasehold.manifest.FencedManifest;
 import io.leasehold.recipe.LeaseGroup;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -11,32 +12,34 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A reader's view of the store at one moment. The writer keeps its files until it is closed, or until its process is silent for a ttl. */
+/** A reader's view of the store at one moment. The writer keeps its segments until it is closed, or until its process is silent for a ttl. */
 final class Snapshot implements AutoCloseable {
 
     private static final String SEGMENTS = "segments";
 
-    private final StoreFiles files;
+    private final Storage storage;
     private final List<String> segments;
     private final Lease pin;
 
-    private Snapshot(StoreFiles files, List<String> segments, Lease pin) {
-        this.files = files;
+    private Snapshot(Storage storage, List<String> segments, Lease pin) {
+        this.storage = storage;
         this.segments = segments;
         this.pin = pin;
     }
 
     /** Pins the current segments. It does not wait for the writer, and the writer does not wait for it. */
-    static Snapshot pin(StoreFiles files, LeaseGroup readers) throws IOException, InterruptedException {
+    static Snapshot pin(Storage storage, FencedManifest manifest, LeaseGroup readers) throws InterruptedException {
         while (true) {
-            List<String> segments = files.manifest();
+            FencedManifest.Snapshot found = manifest.read();
+            List<String> segments = Segments.listedIn(found.content());
             Lease pin = readers.join(Map.of(SEGMENTS, String.join(" ", segments)));
             boolean isListed = false;
             try {
                 // must follow the join: the writer unlists a segment first, and asks for the pins second
-                isListed = files.manifest().containsAll(segments);
+                isListed = !manifest.hasChangedSince(found)
+                        || Segments.listedIn(manifest.read().content()).containsAll(segments);
                 if (isListed) {
-                    return new Snapshot(files, segments, pin);
+                    return new Snapshot(storage, segments, pin);
                 }
             } finally {
                 if (!isListed) {
@@ -58,11 +61,11 @@ final class Snapshot implements AutoCloseable {
     /**
      * Reads all entries.
      *
-     * @throws io.leasehold.LeaseLostException if the pin has expired and a file is gone; take a new snapshot
+     * @throws io.leasehold.LeaseLostException if the pin has expired and a segment is gone; take a new snapshot
      */
     Map<String, String> read() throws IOException {
         try {
-            return files.read(segments);
+            return Segments.read(storage, segments);
         } catch (NoSuchFileException e) {
             pin.requireHeld(Duration.ZERO);
             throw e;

@@ -1,13 +1,14 @@
 package io.leasehold.examples.store;
 
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseSpec;
-import io.leasehold.fencing.FencingGate;
+import io.leasehold.UnsafeBackendException;
+import io.leasehold.manifest.FencedManifest;
 import io.leasehold.recipe.LeaseGroup;
 import io.leasehold.recipe.SingleWriter;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -24,22 +25,22 @@ final class Store {
 
     private Store() {}
 
-    /** Arguments: a directory for the store, and the URI of the leases. */
+    /** Arguments: the place of the data (a directory, or {@code s3://bucket/folder}), and the URI of the leases. */
     public static void main(String... arguments) throws Exception {
-        Path directory = Path.of(arguments[0], "store");
-        StoreFiles files = new StoreFiles(directory);
+        Storage storage = Storage.open(arguments[0]);
         ExecutorService threads = Executors.newCachedThreadPool();
-        try (LeaseClient leases = LeaseClient.open(arguments[1]);
+        try (FencedManifest manifest = FencedManifest.of(storage.manifestStore());
+                LeaseClient leases = LeaseClient.open(arguments[1]);
                 SingleWriter writer =
                         SingleWriter.open(leases, LeaseSpec.of("store").ttl(TTL))) {
             LeaseGroup readers =
                     LeaseGroup.of(leases, LeaseSpec.of("store-readers").ttl(TTL));
-            StoreWriter store = new StoreWriter(files, writer, FencingGate.file(directory.resolve("gate")), readers);
+            StoreWriter store = new StoreWriter(storage, manifest, writer, readers);
 
             CompletionService<Void> loops = new ExecutorCompletionService<>(threads);
             var unused = loops.submit(() -> repeat(() -> writer.isWriter() ? write(store) : "waits to write"));
             for (int reader = 0; reader < READERS; reader++) {
-                unused = loops.submit(() -> repeat(() -> read(files, readers)));
+                unused = loops.submit(() -> repeat(() -> read(storage, manifest, readers)));
             }
             loops.take().get(); // a loop ends only with an error
         } finally {
@@ -51,11 +52,12 @@ final class Store {
         for (int entry = 0; entry < 5; entry++) {
             store.put(UUID.randomUUID().toString(), "an order");
         }
-        return "wrote 5 entries; readers keep " + store.clean() + " compacted files";
+        return "wrote 5 entries; readers keep " + store.clean() + " compacted segments";
     }
 
-    private static String read(StoreFiles files, LeaseGroup readers) throws IOException, InterruptedException {
-        try (Snapshot snapshot = Snapshot.pin(files, readers)) {
+    private static String read(Storage storage, FencedManifest manifest, LeaseGroup readers)
+            throws IOException, InterruptedException {
+        try (Snapshot snapshot = Snapshot.pin(storage, manifest, readers)) {
             Thread.sleep(2_000); // a long query, during which the writer compacts
             return "read " + snapshot.read().size() + " entries";
         }
@@ -65,7 +67,9 @@ final class Store {
         while (true) {
             try {
                 System.out.println(step.call());
-            } catch (LeaseException e) { // this process was paused, or the leases cannot be reached
+            } catch (InvalidLeaseRecordException | UnsafeBackendException e) {
+                throw e; // another try would not help
+            } catch (LeaseException e) { // this process was paused, or the leases or the manifest cannot be reached
                 System.out.println("tries again: " + e.getMessage());
             }
             Thread.sleep(1_000);

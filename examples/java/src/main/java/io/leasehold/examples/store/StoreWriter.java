@@ -1,13 +1,15 @@
 package io.leasehold.examples.store;
 
 import io.leasehold.Fence;
-import io.leasehold.fencing.FencingGate;
+import io.leasehold.manifest.FencedManifest;
 import io.leasehold.recipe.LeaseGroup;
 import io.leasehold.recipe.SingleWriter;
+import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Changes the store. Each method throws a {@link io.leasehold.LeaseException} unless this process is the writer. */
 final class StoreWriter {
@@ -15,49 +17,67 @@ final class StoreWriter {
     /** A pin names all its segments, and the attributes of a lease hold 512 bytes. */
     static final int MAX_SEGMENTS = 8;
 
-    private final StoreFiles files;
-    private final SingleWriter writer;
-    private final FencingGate gate;
+    private final Storage storage;
+    private final FencedManifest manifest;
+    private final SingleWriter election;
     private final LeaseGroup readers;
+    private FencedManifest.@Nullable Writer entered;
 
-    StoreWriter(StoreFiles files, SingleWriter writer, FencingGate gate, LeaseGroup readers) {
-        this.files = files;
-        this.writer = writer;
-        this.gate = gate;
+    StoreWriter(Storage storage, FencedManifest manifest, SingleWriter election, LeaseGroup readers) {
+        this.storage = storage;
+        this.manifest = manifest;
+        this.election = election;
         this.readers = readers;
     }
 
-    /** Adds a segment with one entry, after a compaction if there are too many. The entry is on the disk when this returns. */
+    /** Adds a segment with one entry, after a compaction if there are too many. The entry is durable when this returns. */
     synchronized void put(String key, String value) throws Exception {
-        writer.write(fence -> {
-            List<String> current = gate.read(fence, files::manifest);
-            List<String> next = new ArrayList<>(current.size() < MAX_SEGMENTS ? current : compact(fence, current));
-            next.add(files.write(Map.of(key, value)));
-            // a process that is paused here would undo the writes of its successor, but the gate refuses it
-            return gate.write(fence, () -> files.publish(next));
+        election.write(fence -> {
+            FencedManifest.Writer writer = enter(fence); // must precede the first segment, see clean
+            List<String> current = Segments.listedIn(writer.content());
+            List<String> next = new ArrayList<>(current.size() < MAX_SEGMENTS ? current : compact(writer, current));
+            next.add(Segments.write(storage, Map.of(key, value)));
+            // a process that is paused here would undo the writes of its successor, but the manifest refuses it
+            writer.commit(Segments.asContent(next));
+            return next;
         });
     }
 
-    private List<String> compact(Fence fence, List<String> segments) throws Exception {
+    /** Enters the manifest once for each lease. */
+    private FencedManifest.Writer enter(Fence fence) throws InterruptedException {
+        if (entered == null || !entered.fence().equals(fence)) {
+            entered = manifest.enter(fence);
+        }
+        return entered;
+    }
+
+    private List<String> compact(FencedManifest.Writer writer, List<String> segments)
+            throws IOException, InterruptedException {
         try {
-            return List.of(files.write(files.read(segments)));
+            return List.of(Segments.write(storage, Segments.read(storage, segments)));
         } catch (NoSuchFileException e) {
-            gate.enter(fence); // throws if a successor has deleted the file
+            writer.confirm(); // throws if a successor has deleted the segment
             throw e;
         }
     }
 
     /** Deletes the segments that are neither listed nor pinned, also those that a crash has left. Returns how many the readers keep. */
     synchronized int clean() throws Exception {
-        // inside the gate, no successor has begun a segment. So these stay unlisted, however long this process is
-        // paused afterwards
-        List<String> unlisted = writer.write(fence -> gate.read(fence, files::unlisted));
+        List<String> unlisted = election.write(fence -> {
+            FencedManifest.Writer writer = enter(fence);
+            List<String> found = new ArrayList<>(storage.list());
+            // must follow the listing: it proves that no successor had begun a segment by then. So what is unlisted
+            // now stays unlisted, however long this process is paused afterwards
+            writer.confirm();
+            found.removeAll(Segments.listedIn(writer.content()));
+            return found;
+        });
         List<String> unused = new ArrayList<>(unlisted);
         if (!unused.isEmpty()) {
             unused.removeAll(Snapshot.pinnedSegments(readers));
         }
         for (String segment : unused) {
-            files.delete(segment);
+            storage.delete(segment);
         }
         return unlisted.size() - unused.size();
     }

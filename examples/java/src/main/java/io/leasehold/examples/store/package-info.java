@@ -1,4 +1,4 @@
-/** A key-value store in a directory, with one writer that compacts files and many readers that pin them. */
+/** A key-value store in a directory or a bucket, with one writer that compacts segments and many readers that pin them. */
 @NullMarked
 package io.leasehold.examples.store;
 

@@ -1,12 +1,10 @@
 package io.leasehold.examples.store;
 
-import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.examples.support.Commands;
-import io.leasehold.examples.support.OpenGate;
-import io.leasehold.fencing.FencingGate;
+import io.leasehold.manifest.FencedManifest;
 import io.leasehold.recipe.LeaseGroup;
 import io.leasehold.recipe.SingleWriter;
 import java.lang.reflect.InvocationTargetException;
@@ -16,12 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 
 /** A writer or a reader of the store that obeys a test. The points to stop at, and the flaws of the controls, are in what it passes to the example. */
 final class StoreProcess {
-
-    static final Duration TTL = Duration.ofSeconds(2);
 
     enum Role {
         WRITER,
@@ -32,36 +27,44 @@ final class StoreProcess {
 
     enum Flaw {
         NONE,
-        NO_GATE,
+        NO_FENCE,
         NO_PINS
     }
 
     private final Commands commands = new Commands();
     private final Role role;
-    private final StoreFiles files;
+    private final Storage storage;
+    private final FencedManifest manifest;
     private final LeaseGroup readers;
     private StoreWriter writer;
     private Snapshot snapshot;
     private Set<String> lastRead = Set.of();
 
-    private StoreProcess(Path directory, Role role, Flaw flaw) throws Exception {
+    private StoreProcess(String data, String leasesUri, Duration ttl, Role role, Flaw flaw) throws Exception {
         this.role = role;
-        this.files = new StoreFiles(directory);
-        LeaseClient leases = LeaseClient.open("file:" + directory.resolve("leases"));
+        this.storage = role == Role.WRITER ? new SteeredStorage(data, commands, flaw) : Storage.open(data);
+        this.manifest = FencedManifest.of(storage.manifestStore());
+        LeaseClient leases = LeaseClient.open(leasesUri);
         this.readers = LeaseGroup.of(
                 steered(flaw == Flaw.NO_PINS ? LeaseClient.open("local:unseen-by-others") : leases),
-                LeaseSpec.of("readers").ttl(role == Role.PATIENT_READER ? Duration.ofMinutes(5) : TTL));
+                LeaseSpec.of("readers").ttl(role == Role.PATIENT_READER ? Duration.ofMinutes(5) : ttl));
         if (role == Role.WRITER) {
-            FencingGate gate = flaw == Flaw.NO_GATE ? new OpenGate() : FencingGate.file(directory.resolve("gate"));
             this.writer = new StoreWriter(
-                    files, SingleWriter.open(leases, LeaseSpec.of("store").ttl(TTL)), steered(gate), readers);
+                    storage,
+                    manifest,
+                    SingleWriter.open(leases, LeaseSpec.of("store").ttl(ttl)),
+                    readers);
         }
     }
 
-    /** Arguments: the directory, the role, the flaw. */
+    /** Arguments: the place of the data, the URI of the leases, the ttl, the role, the flaw. */
     public static void main(String... arguments) throws Exception {
-        StoreProcess process =
-                new StoreProcess(Path.of(arguments[0]), Role.valueOf(arguments[1]), Flaw.valueOf(arguments[2]));
+        StoreProcess process = new StoreProcess(
+                arguments[0],
+                arguments[1],
+                Duration.parse(arguments[2]),
+                Role.valueOf(arguments[3]),
+                Flaw.valueOf(arguments[4]));
         process.commands.serve(process::run);
     }
 
@@ -85,7 +88,7 @@ final class StoreProcess {
     }
 
     private String pin() throws Exception {
-        snapshot = Snapshot.pin(files, readers);
+        snapshot = Snapshot.pin(storage, manifest, readers);
         return "pinned";
     }
 
@@ -103,7 +106,7 @@ final class StoreProcess {
             lastRead = entries.keySet();
             return "keys " + String.join(" ", lastRead);
         } catch (NoSuchFileException e) {
-            System.out.println("missed " + e.getFile());
+            System.out.println("missed " + Path.of(e.getFile()).getFileName());
             return "missed";
         }
     }
@@ -133,7 +136,7 @@ final class StoreProcess {
         return "worked";
     }
 
-    /** Can stop at the name of any method: a join begins with tryAcquire, and the search for pins with inspect. */
+    /** Can stop at the name of any method: a join begins with tryAcquire, and the search for pins with inspectAll. */
     private LeaseClient steered(LeaseClient leases) {
         return (LeaseClient) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {LeaseClient.class}, (proxy, method, arguments) -> {
@@ -144,25 +147,5 @@ final class StoreProcess {
                         throw e.getCause();
                     }
                 });
-    }
-
-    /** Can stop before the gate, and inside it when the manifest was replaced. */
-    private FencingGate steered(FencingGate gate) {
-        return new FencingGate() {
-            @Override
-            public <T> T read(Fence fence, Callable<T> read) throws Exception {
-                return gate.read(fence, read);
-            }
-
-            @Override
-            public <T> T write(Fence fence, Callable<T> write) throws Exception {
-                commands.reach("publish");
-                return gate.write(fence, () -> {
-                    T result = write.call();
-                    commands.reach("published");
-                    return result;
-                });
-            }
-        };
     }
 }

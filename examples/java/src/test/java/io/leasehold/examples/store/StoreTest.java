@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.examples.support.Child;
 import io.leasehold.examples.support.Children;
+import io.leasehold.manifest.FencedManifest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -34,12 +36,19 @@ class StoreTest {
 
         second.awaitLine("wrote 5 entries");
         second.kill();
-        StoreFiles files = new StoreFiles(directory.resolve("store"));
-        assertThat((long) files.read(files.manifest()).size()).isGreaterThanOrEqualTo(acknowledged + 5);
+        Storage storage = Storage.open(data());
+        try (FencedManifest manifest = FencedManifest.of(storage.manifestStore())) {
+            List<String> listed = Segments.listedIn(manifest.read().content());
+            assertThat((long) Segments.read(storage, listed).size()).isGreaterThanOrEqualTo(acknowledged + 5);
+        }
         assertThat(children.linesAfter("Exception in thread")).isEmpty();
     }
 
     private Child start() throws IOException {
-        return children.start(directory, Store.class, directory.toString(), "file:" + directory.resolve("leases"));
+        return children.start(directory, Store.class, data(), "file:" + directory.resolve("leases"));
+    }
+
+    private String data() {
+        return directory.resolve("store").toString();
     }
 }

@@ -47,6 +47,11 @@ public final class Commands {
         }
     }
 
+    /** Whether the command is yet to stop at this point. */
+    public boolean stopsAt(String point) {
+        return stopAt.equals(point);
+    }
+
     /** False if the next command waits, or the test has gone. */
     public boolean isUndisturbed() throws IOException {
         return !input.ready() && test.isAlive();
