@@ -224,7 +224,8 @@ public final class FencedManifest implements AutoCloseable {
          * reader and writer starts from it. After a lost answer, it reads the manifest to learn the outcome, and sends
          * the write again if that is still open. The commit is never applied twice.
          *
-         * @throws StaleTokenException if a newer writer has entered. The commit was not applied, and never will be
+         * @throws StaleTokenException if a newer writer has entered. This commit was not applied, and never will be.
+         *     That says nothing about an earlier one whose outcome was unknown
          * @throws io.leasehold.LeaseOutcomeUnknownException if an answer was lost and the outcome could not be learned.
          *     Keep the objects that the content names, and ask {@link #content} before you decide what to commit next
          * @throws IllegalArgumentException if the content is longer than {@link FencedManifest#MAX_CONTENT_BYTES};
