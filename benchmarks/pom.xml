@@ -51,7 +51,6 @@
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-s3</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>

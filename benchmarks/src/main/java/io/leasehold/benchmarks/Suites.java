@@ -47,6 +47,7 @@ final class Suites {
             delayed("zookeeper"),
             new Suite("raft-etcd", 220, Suites::raftBesideEtcd),
             new Suite("s3", 50, run -> locks(run, "s3")),
+            new Suite("manifest", 30, Suites::manifest),
             new Suite("kubernetes", 65, Suites::electors),
             withoutServer("file", 40, JvmBenchmarks::file),
             withoutServer("local", 35, JvmBenchmarks::local));
@@ -118,6 +119,12 @@ final class Suites {
     private static void locks(SuiteRun run, String name) throws Exception {
         try (Server server = start(run, name)) {
             run.measureLocksInChildJvm(server.uri());
+        }
+    }
+
+    private static void manifest(SuiteRun run) throws Exception {
+        try (Server server = start(run, "s3")) {
+            run.measure("commits", () -> ManifestBenchmarks.commits(run.sampler(), server.uri()));
         }
     }
 
