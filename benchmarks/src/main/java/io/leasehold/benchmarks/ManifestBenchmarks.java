@@ -21,8 +21,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 final class ManifestBenchmarks {
 
     private static final int CONTENT_BYTES = 1024;
-    private static final int WRITES_OF_A_ROUND = 20;
-    private static final Rounds ROUNDS = new Rounds(1, new WarmUp(12, 6), 21);
+    private static final int WRITES_OF_A_ROUND = 10;
+    private static final Rounds ROUNDS = new Rounds(1, new WarmUp(15, 5), 31);
 
     private ManifestBenchmarks() {}
 
