@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /**
  * What a store says about the last move that it took part in. It is kept in the attributes of the key {@value #KEY}, whose term is above the store's
- * lowest term, so that the cleanup keeps it. docs/RECORD.md has the format.
+ * lowest term, so that the cleanup keeps it.
  *
  * @param id the same in both stores
  * @param isTarget whether this is the new store

@@ -41,9 +41,13 @@ final class MovingLeases {
     }
 
     Watch listen(LeaseListener listener) {
-        LeaseListener own = listener::onEvent; // a listener may be added twice
-        listeners.add(own);
-        return () -> listeners.remove(own);
+        listeners.add(listener);
+        AtomicBoolean isOpen = new AtomicBoolean(true); // the listener may have been added twice
+        return () -> {
+            if (isOpen.getAndSet(false)) {
+                listeners.remove(listener);
+            }
+        };
     }
 
     void emit(LeaseEvent event) {
