@@ -95,7 +95,11 @@ final class PermitCall implements SteppedAcquire {
         }
         int spared = Math.min(MOST_SPARED, waitersIn(queue));
         Optional<Lease> permit = spared == 0 ? slots.takeLast(this::tryPermit) : Optional.empty();
-        if (permit.isEmpty() && spared < count.own()) {
+        // behind two waiters, only three permits that are all free would do. The scout finds those later
+        boolean isHopeless = spared == MOST_SPARED
+                && count.own() == MOST_SPARED + 1
+                && !wait.left().isZero();
+        if (permit.isEmpty() && spared < count.own() && !isHopeless) {
             SlotSearch search = search(wait.left().isZero() ? count.own() : MOST_READ_BEFORE_WAITING);
             permit = take(search, spared);
             doubt = permit.isPresent() ? Optional.empty() : countCheck.meet(search.held());
@@ -248,6 +252,11 @@ final class PermitCall implements SteppedAcquire {
             return tryLast();
         } else if (watches == null) {
             line.leave(this);
+            // the queue waits meanwhile, and with few permits a try costs less than the reads
+            Optional<Lease> last = count.own() <= MOST_SPARED + 1 ? slots.takeLast(this::tryPermit) : Optional.empty();
+            if (last.isPresent()) {
+                return last;
+            }
             watches = new PermitWatches(slots, count.own(), keys.spec().ttl(), this::wake);
         }
         Optional<Integer> free = watches.nextFree();
