@@ -236,7 +236,8 @@ class PackagingTest {
         assertThat(unit).contains("ExecStart=/usr/bin/leasehold raft start --config ");
         Path installed = Files.writeString(
                 directory.resolve("leasehold-raft.service"), unit.replace("/usr/bin/leasehold ", "/bin/true "));
-        assertThat(run("systemd-analyze", "verify", "--man=no", installed.toString()))
+        // without the other units of this machine: that of pgpool2 has a mistake
+        assertThat(run("systemd-analyze", "verify", "--man=no", "--recursive-errors=no", installed.toString()))
                 .isEmpty();
         String highest = "15"; // of 100, where an ordinary service has 96
         assertThat(run("systemd-analyze", "security", "--offline=yes", "--threshold=" + highest, installed.toString()))
