@@ -51,6 +51,7 @@
     <module>provider-kubernetes</module>
     <module>provider-redis</module>
     <module>provider-jdbc</module>
+    <module>provider-mongodb</module>
     <module>provider-raft/protocol</module>
     <module>provider-raft/client</module>
     <module>provider-raft/member</module>
@@ -92,6 +93,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Lettuce 6 runs on Netty 4.1 and 4.2, Lettuce 7 only on 4.2. The provider works with both, so an application may choose 7. -->
     <lettuce.version>6.8.2.RELEASE</lettuce.version>
+    <mongodb.version>5.15.0</mongodb.version>
     <redisson.version>3.52.0</redisson.version>
     <!-- That of the command and of the etcd provider. Other providers leave Netty to their drivers: docs/operate/class-paths.md says why. -->
     <netty.version>4.2.18.Final</netty.version>
@@ -308,6 +310,11 @@
         <artifactId>curator-framework</artifactId>
         <version>${curator.version}</version>
       </dependency>
+      <dependency>
+        <groupId>org.mongodb</groupId>
+        <artifactId>mongodb-driver-sync</artifactId>
+        <version>${mongodb.version}</version>
+      </dependency>
       <!-- Rivals, for benchmarks alone. -->
       <dependency>
         <groupId>org.apache.curator</groupId>
@@ -334,6 +341,11 @@
       <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>
         <artifactId>shedlock-provider-jdbc-template</artifactId>
+        <version>${shedlock.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.javacrumbs.shedlock</groupId>
+        <artifactId>shedlock-provider-mongo</artifactId>
         <version>${shedlock.version}</version>
       </dependency>
       <dependency>
@@ -891,6 +903,7 @@
                         <exclude>org.apache.ratis</exclude>
                         <exclude>org.apache.zookeeper</exclude>
                         <exclude>org.mariadb*</exclude>
+                        <exclude>org.mongodb</exclude>
                         <exclude>org.postgresql</exclude>
                         <exclude>org.springframework*</exclude>
                         <exclude>org.xerial</exclude>

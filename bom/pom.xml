@@ -101,6 +101,11 @@
       </dependency>
       <dependency>
         <groupId>io.leasehold</groupId>
+        <artifactId>leasehold-provider-mongodb</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId>
         <artifactId>leasehold-raft-protocol</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -63,6 +63,10 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-mongodb</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-s3</artifactId>
     </dependency>
     <dependency>

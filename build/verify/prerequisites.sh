@@ -3,7 +3,7 @@
 
 # Debian keeps some servers in /usr/sbin, which only root has on the PATH.
 export PATH=$PATH:/usr/sbin:/sbin:${root:?}/target/conda/bin:$root/target/conda-mysqld/bin:$root/target/conda-valkey-server/bin
-PATH=$PATH:$root/target/conda-kube-apiserver/bin:$root/target/conda-kubectl/bin
+PATH=$PATH:$root/target/conda-kube-apiserver/bin:$root/target/conda-kubectl/bin:$root/target/conda-mongod/bin
 
 # The released commits, one a line, which the step "upgrade" starts from. build/baseline adds to the file.
 releases_file=$root/tests/compatibility/src/test/resources/baseline/commits
@@ -26,6 +26,7 @@ programs_of() {
   # gcc builds the libraries that step a server's clock and break its disk.
   provider-redis) [ -n "${LEASEHOLD_REDIS_URI:-}" ] || echo redis-server valkey-server gcc kill ;;
   provider-jdbc) echo pg_ctl pgbouncer pgpool mariadbd mysqld kill ;;
+  provider-mongodb) echo mongod openssl kill ;;
   provider-s3) echo minio kill ;;
   provider-kubernetes) echo kube-apiserver kubectl etcd openssl kill ;;
   provider-raft)
@@ -33,9 +34,9 @@ programs_of() {
     ! is_root || echo ip iptables
     ;;
   servers | slow | newer-jdk)
-    echo etcd redis-server gcc kill pg_ctl mariadbd minio kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
+    echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
-  consumers) echo etcd redis-server minio nats-server kube-apiserver kubectl openssl ;;
+  consumers) echo etcd redis-server mongod minio nats-server kube-apiserver kubectl openssl ;;
   package) echo help2man mmdebstrap ;;
   documents) programs_of servers && echo ip curl ;;
   release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer pgpool valkey-server nats-server help2man mmdebstrap ;;
@@ -64,6 +65,7 @@ conda_package_of() {
   kube-apiserver) echo kubernetes-server ;; # it brings kube-scheduler along
   kubectl) echo kubernetes-client ;;
   minio) echo minio-server ;;
+  mongod) echo mongodb ;;
   mysqld) echo mysql-server ;;
   valkey-server) echo valkey-server ;;
   *) return 1 ;;

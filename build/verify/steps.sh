@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The steps of ./verify. Each builds what it needs, so that it can run alone. pom.xml defines the tiers by JUnit tags.
 
-providers=(local etcd zookeeper dynamodb s3 kubernetes redis jdbc raft)
+providers=(local etcd zookeeper dynamodb s3 kubernetes redis jdbc mongodb raft)
 
 # The long tests mostly wait, so two classes of a module run at once. Each has a JVM of its own, because some count its threads.
 side_by_side=-DforkCount=2
