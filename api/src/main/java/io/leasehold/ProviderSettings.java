@@ -73,7 +73,7 @@ public final class ProviderSettings {
      */
     public static Builder from(String uri) {
         String bare = strip(uri);
-        return bare.startsWith("jdbc:") ? fromJdbcUrl(bare) : fromUri(bare);
+        return bare.startsWith("jdbc:") ? fromJdbcUrl(bare) : fromUri(MongoConnectionStrings.asProviderUri(bare));
     }
 
     /** Removes what environment files and editors leave around a URI: spaces, line ends, a byte order mark and a pair of quotes. */

@@ -133,7 +133,8 @@ public interface WriteLeaseProviderFactory {
             case "jdbc", "postgres", "postgresql", "mysql", "mariadb" -> "provider-jdbc";
             case "redis", "rediss", "valkey", "valkeys" -> "provider-redis";
             case "zookeeper", "zk" -> "provider-zookeeper";
-            case "etcd", "dynamodb", "s3", "raft", "kubernetes" -> "provider-" + scheme;
+            case "mongodb", "mongodb+srv" -> "provider-mongodb";
+            case "etcd", "dynamodb", "s3", "azure-blob", "raft", "kubernetes" -> "provider-" + scheme;
             case "raft-member" -> scheme;
             default -> "";
         };

@@ -16,7 +16,8 @@ final class NormalLimits {
     private static final Map<Capability, List<String>> REASONS = Map.of(
             Capability.CLOCK_FREE_EXPIRY, List.of("unless server-clock=ignored"),
             Capability.FORGETS_KEYS, List.of("set forget-keys=on"),
-            Capability.PUSH_WATCH, List.of("only PostgreSQL notifies", "a pooler such as PgBouncer"),
+            Capability.PUSH_WATCH,
+                    List.of("only PostgreSQL notifies", "a pooler such as PgBouncer", "only a replica set notifies"),
             Capability.SURVIVES_RESTART, List.of(OF_H2),
             Capability.SURVIVES_POWER_LOSS, List.of(OF_H2),
             Capability.SURVIVES_FAILOVER,

@@ -1,0 +1,134 @@
+package io.leasehold.mongodb;
+
+import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoException;
+import com.mongodb.MongoNamespace;
+import com.mongodb.ReadPreference;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.connection.ClusterDescription;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.spi.BlockingRequests;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.bson.Document;
+
+/**
+ * Sends commands about one collection to the primary. They go through {@code runCommand}, which takes neither concerns nor retries from the client. So the
+ * application's settings cannot weaken them. Thread-safe.
+ */
+final class Commands implements AutoCloseable {
+
+    private static final Duration LONGEST = Duration.ofMillis(Integer.MAX_VALUE); // the server's limit for maxTimeMS
+
+    private final MongoClient client;
+    private final MongoNamespace namespace;
+    private final MongoDatabase database;
+    private final Runnable closeClient;
+    private final BlockingRequests requests = new BlockingRequests("leasehold-mongodb");
+
+    Commands(MongoClient client, MongoNamespace namespace, Runnable closeClient) {
+        this.client = client;
+        this.namespace = namespace;
+        this.closeClient = closeClient;
+        this.database = client.getDatabase(namespace.getDatabaseName())
+                .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
+                .withReadPreference(ReadPreference.primary());
+    }
+
+    MongoNamespace namespace() {
+        return namespace;
+    }
+
+    /** What the driver knows of the servers now. Does not block. */
+    ClusterDescription cluster() {
+        return client.getClusterDescription();
+    }
+
+    /** Begins a command whose first field names the collection. */
+    Document command(String name) {
+        return new Document(name, namespace.getCollectionName());
+    }
+
+    /**
+     * Blocks until the driver knows a server that takes writes. A write that is held back here has surely changed nothing.
+     *
+     * @return the rest of the timeout
+     * @throws LeaseUnavailableException with the state of each server
+     */
+    Duration awaitPrimary(Duration timeout) throws InterruptedException {
+        if (cluster().hasWritableServer()) {
+            return timeout;
+        }
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        try {
+            send(new Document("ping", 1), timeout);
+        } catch (MongoException e) {
+            if (MongoErrors.isDenied(e)) {
+                throw MongoErrors.denied(e);
+            }
+            throw new LeaseUnavailableException("MongoDB has no primary that answers: " + states(), e);
+        }
+        return deadline.required("the search for MongoDB's primary");
+    }
+
+    private String states() {
+        ClusterDescription cluster = cluster();
+        MongoException ofDns = cluster.getSrvResolutionException();
+        if (ofDns != null) {
+            return String.valueOf(ofDns.getMessage());
+        }
+        return cluster.getServerDescriptions().isEmpty()
+                ? "no server fits the connection string; check its hosts and replicaSet"
+                : cluster.getShortDescription();
+    }
+
+    Document send(Document command, Duration timeout) throws InterruptedException {
+        return await(start(command, timeout), timeout);
+    }
+
+    /** Blocks for an answer. A timeout becomes a {@link MongoException}, like the driver's own. */
+    static Document await(Future<Document> answer, Duration timeout) throws InterruptedException {
+        try {
+            return BlockingRequests.await(answer, timeout);
+        } catch (InterruptedException | RuntimeException e) {
+            throw e;
+        } catch (TimeoutException e) {
+            throw new MongoException(e.getMessage(), e);
+        } catch (Exception e) {
+            throw new IllegalStateException("MongoDB's driver has failed: " + e.getMessage(), e);
+        }
+    }
+
+    Future<Document> start(Document command, Duration timeout) {
+        return requests.start(() -> within(timeout).runCommand(command, ReadPreference.primary()));
+    }
+
+    /** For calls on a thread of the caller's own: an interrupt does not end them. */
+    MongoDatabase within(Duration timeout) {
+        long millis = Collections.min(List.of(timeout, LONGEST)).toMillis();
+        return database.withTimeout(Math.max(1, millis), TimeUnit.MILLISECONDS); // 0 would mean for ever
+    }
+
+    /** The documents of an answer. It must have them all, or a record that was left out would count as a free key. */
+    static List<Document> documents(Document answer) {
+        Document cursor = answer.get("cursor", Document.class);
+        if (cursor.get("id", Number.class).longValue() != 0) {
+            throw new IllegalStateException("MongoDB has split an answer, so " + cursor.get("ns")
+                    + " has documents that are too large for leases");
+        }
+        return cursor.getList("firstBatch", Document.class);
+    }
+
+    @Override
+    public void close() {
+        requests.close();
+        closeClient.run();
+    }
+}

@@ -1,0 +1,257 @@
+package io.leasehold.mongodb;
+
+import com.mongodb.MongoException;
+import io.leasehold.Capability;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.UnsafeBackendException;
+import io.leasehold.Watch;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.Pages;
+import io.leasehold.recordstore.spi.Retries;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.bson.Document;
+
+/** Keeps each record in one document, which a write replaces if it still has the expected version. Thread-safe. */
+final class MongoRecordStore implements RecordStore {
+
+    /** So many of the largest records fit into one answer. */
+    private static final int PAGE = 1_000;
+
+    /** No key is above a prefix with this behind it. */
+    private static final String HIGHEST =
+            Character.toString(Character.MAX_CODE_POINT).repeat(LeaseSpec.MAX_KEY_BYTES / 4);
+
+    private final Commands commands;
+    private final Deployment deployment;
+    private final Duration pollInterval;
+    private final LinearizableReads reads;
+    private final Optional<ChangeStream> changes;
+
+    private MongoRecordStore(Commands commands, Duration timeout, Duration pollInterval, ProviderContext context)
+            throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        this.commands = commands;
+        this.pollInterval = pollInterval;
+        this.deployment = Deployment.of(commands, deadline.left());
+        this.reads = new LinearizableReads(commands, deployment.kind() == Deployment.Kind.STANDALONE);
+        CollectionCheck.requirePlain(commands, deployment, deadline);
+        boolean notifies = !deployment.limits().containsKey(Capability.PUSH_WATCH);
+        Optional<String> refusal = notifies ? ChangeStream.refusal(commands, deadline) : Optional.empty();
+        refusal.ifPresent(reason -> context.withdrawn(Capability.PUSH_WATCH, reason));
+        this.changes =
+                notifies && refusal.isEmpty() ? Optional.of(new ChangeStream(commands, context)) : Optional.empty();
+    }
+
+    /** Blocks until the server and the collection are checked. If it fails, it closes the commands. */
+    static RecordStore open(Commands commands, Duration timeout, Duration pollInterval, ProviderContext context)
+            throws InterruptedException {
+        try {
+            return Retries.within(
+                    timeout, MongoErrors::mayPass, left -> new MongoRecordStore(commands, left, pollInterval, context));
+        } catch (MongoException e) {
+            commands.close();
+            throw MongoErrors.isDenied(e) ? MongoErrors.denied(e) : e;
+        } catch (InterruptedException | RuntimeException | LinkageError e) {
+            commands.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        StoreFeatures.Builder live =
+                declared.toBuilder().pollInterval(pollInterval).repeatAfter(MongoErrors::mayPass);
+        deployment.limits().forEach(live::without);
+        return live.build();
+    }
+
+    /** A single server shows a write before its journal has it. */
+    @Override
+    public boolean showsUnconfirmedWrites(String key) {
+        return deployment.kind() == Deployment.Kind.STANDALONE;
+    }
+
+    @Override
+    public Optional<Stored> read(String key, Duration timeout) throws InterruptedException {
+        return reads.find(find(key), timeout).stream().findFirst().map(found -> LeaseDocument.read(key, found));
+    }
+
+    @Override
+    public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers)
+            throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        for (int from = 0; from < keys.size(); from += PAGE) {
+            List<String> page = keys.subList(from, Math.min(keys.size(), from + PAGE));
+            try {
+                answer(page, reads.find(find(new Document("$in", page)), deadline.required("the read")), answers);
+            } catch (RuntimeException e) {
+                page.forEach(key -> answers.failed(key, e));
+            }
+        }
+    }
+
+    private static void answer(List<String> keys, List<Document> found, Answers<Optional<Stored>> answers) {
+        Map<String, Document> byKey = new HashMap<>();
+        found.forEach(document -> byKey.put(document.getString(LeaseDocument.KEY), document));
+        for (String key : keys) {
+            try {
+                answers.answered(
+                        key, Optional.ofNullable(byKey.get(key)).map(document -> LeaseDocument.read(key, document)));
+            } catch (LeaseException e) {
+                answers.failed(key, e);
+            }
+        }
+    }
+
+    @Override
+    public Iterable<String> keys(String prefix, Duration timeout) {
+        return () -> pages(prefix, () -> timeout);
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        return pages(prefix, timeouts).stream();
+    }
+
+    /** Each page is a query of its own, because a cursor would not outlast a slow caller or a failover. */
+    private Pages<String> pages(String prefix, Supplier<Duration> timeouts) {
+        return new Pages<>(new Pages.Source<>() {
+            private Document range = new Document("$gte", prefix);
+            private boolean isOver;
+
+            @Override
+            public Optional<List<String>> next() throws InterruptedException {
+                if (isOver) {
+                    return Optional.empty();
+                }
+                Document byKey = new Document(LeaseDocument.KEY, 1);
+                Document find = find(range.append("$lte", prefix + HIGHEST))
+                        .append("sort", byKey)
+                        .append("projection", byKey)
+                        .append("limit", PAGE);
+                List<Document> page =
+                        Retries.within(timeouts.get(), MongoErrors::mayPass, left -> reads.find(find, left));
+                isOver = page.size() < PAGE;
+                if (!isOver) {
+                    range = new Document("$gt", page.get(PAGE - 1).get(LeaseDocument.KEY));
+                }
+                return Optional.of(page.stream()
+                        .flatMap(found -> LeaseDocument.keyOf(found).stream())
+                        .toList());
+            }
+        });
+    }
+
+    private Document find(Object keys) {
+        return commands.command("find")
+                .append("filter", new Document(LeaseDocument.KEY, keys))
+                .append("batchSize", PAGE + 1);
+    }
+
+    @Override
+    public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
+            throws InterruptedException {
+        Version next = new Version(UUID.randomUUID().toString());
+        Document document = LeaseDocument.of(key, next, record);
+        // A replacement, because then the change stream brings the record without a further read.
+        Document command = expected.equals(Version.ABSENT)
+                ? commands.command("insert").append("documents", List.of(document))
+                : commands.command("update")
+                        .append(
+                                "updates",
+                                List.of(new Document("q", LeaseDocument.having(key, expected)).append("u", document)));
+        return write(command, timeout) ? Written.as(next) : Written.REFUSED;
+    }
+
+    @Override
+    public boolean delete(String key, Version expected, Duration timeout) throws InterruptedException {
+        return write(deletion(Map.of(key, expected)), timeout);
+    }
+
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws InterruptedException {
+        if (!expected.isEmpty()) {
+            write(deletion(expected), timeout);
+        }
+    }
+
+    private Document deletion(Map<String, Version> expected) {
+        List<Document> deletes = expected.entrySet().stream()
+                .map(one -> new Document("q", LeaseDocument.having(one.getKey(), one.getValue())).append("limit", 1))
+                .toList();
+        return commands.command("delete").append("deletes", deletes);
+    }
+
+    /** Sends a write once, and returns whether it has changed a document. */
+    private boolean write(Document command, Duration timeout) throws InterruptedException {
+        command.append("writeConcern", new Document("w", "majority").append("j", true));
+        Document answer;
+        try {
+            answer = commands.send(command, commands.awaitPrimary(timeout));
+        } catch (MongoException e) {
+            throw MongoErrors.isDenied(e) ? MongoErrors.denied(e) : e;
+        }
+        if (answer.get("writeConcernError") instanceof Document error) {
+            MongoException cause = MongoErrors.of(error);
+            throw new LeaseOutcomeUnknownException(
+                    "no majority of MongoDB has confirmed the write: " + cause.getMessage(), cause);
+        }
+        for (Document error : answer.getList("writeErrors", Document.class, List.of())) {
+            MongoException cause = MongoErrors.of(error);
+            if (cause.getCode() == MongoErrors.VALIDATION_FAILED) {
+                throw new LeaseUnavailableException(
+                        "the validator of " + commands.namespace() + " refuses the record; remove it", cause);
+            }
+            if (cause.getCode() != MongoErrors.DUPLICATE_KEY) {
+                throw cause;
+            }
+        }
+        return answer.get("n", Number.class).longValue() > 0;
+    }
+
+    @Override
+    public Watch watch(String key, Changes listener) {
+        return changes.map(stream -> stream.watch(key, listener)).orElse(Watch.NONE);
+    }
+
+    @Override
+    public List<String> advice(Duration timeout) throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        List<String> advice = new ArrayList<>();
+        try {
+            Deployment now = Deployment.of(commands, timeout);
+            advice.addAll(now.advice());
+            CollectionCheck.requirePlain(commands, now, deadline);
+        } catch (UnsafeBackendException e) {
+            advice.add("new clients will refuse " + e.getMessage());
+        } catch (MongoException e) {
+            throw new LeaseUnavailableException("MongoDB could not be examined: " + MongoErrors.reason(e), e);
+        }
+        return advice;
+    }
+
+    @Override
+    public void close() {
+        changes.ifPresent(ChangeStream::close);
+        commands.close();
+    }
+}
