@@ -10,7 +10,7 @@ public final class Secrets {
     /** Also the end of a longer name, such as {@code sslpassword} or {@code trustStorePassword}. */
     private static final String NAME =
             "(?i)((?:pass(?:word|wd|phrase)|pwd|secret(?:[-_]?(?:access[-_]?)?key)?|(?:access|auth|session)[-_]?token"
-                    + "|authMechanismProperties|account[-_]?key|SharedAccessSignature|\\bsig|\\bsas(?:[-_]?token)?|connection[-_]?string)\\d?\\s{0,9}=)";
+                    + "|authMechanismProperties|account[-_]?key|SharedAccessSignature|\\bsig)\\d?\\s{0,9}=)";
 
     private static final Pattern PRIVATE_KEY = Pattern.compile("(?s)(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----).*");
     private static final Pattern SETTING_TO_THE_END = Pattern.compile(NAME + "(?s:.+)");

@@ -7,6 +7,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.servers.EtcdLauncher;
 import io.leasehold.servers.InnoDbLauncher;
 import io.leasehold.servers.Launcher;
+import io.leasehold.servers.MongoLauncher;
 import io.leasehold.servers.PostgresLauncher;
 import io.leasehold.servers.RedisLauncher;
 import io.leasehold.servers.RunningServer;
@@ -75,6 +76,11 @@ class HealthyServersTest {
     @Test
     void aSingleZooKeeperNeedsNoChange() throws Exception {
         assertHealthy(new ZooKeeperLauncher(directory));
+    }
+
+    @Test
+    void aSingleMongoDbNeedsNoChange() throws Exception {
+        assertHealthy(new MongoLauncher(directory));
     }
 
     @Test

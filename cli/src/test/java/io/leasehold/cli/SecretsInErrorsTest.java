@@ -17,6 +17,10 @@ class SecretsInErrorsTest {
                 "jdbc:postgresql://127.0.0.1:1/shop?user=app&password=a b&hunter2",
                 "jdbc:postgresql://127.0.0.1:1/shop?sslpassword=hunter2",
                 "jdbc:h2:leases;PASSWORD=hunter2",
+                "mongodb://127.0.0.1:1/?authMechanismProperties=AWS_SESSION_TOKEN:hunter2",
+                "DefaultEndpointsProtocol=https;AccountName=shop;AccountKey=hunter2==",
+                "BlobEndpoint=http://127.0.0.1:1/shop;SharedAccessSignature=sv=2021&sig=hunter2",
+                "http://127.0.0.1:1/shop/locks?sv=2021&sig=hunter2",
                 "jdbc:oracle:thin:app/hunter2@127.0.0.1:1:db",
                 "-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----"
             })

@@ -129,6 +129,10 @@ class HygieneTest {
                 .hasMessageContaining("correct the scheme, or add the artifact of its provider");
         assertThatThrownBy(() -> LeaseClient.open("zk://127.0.0.1:1"))
                 .hasMessageContaining("add the artifact leasehold-provider-zookeeper");
+        assertThatThrownBy(() -> LeaseClient.open("mongodb+srv://cluster.example.test"))
+                .hasMessageContaining("add the artifact leasehold-provider-mongodb");
+        assertThatThrownBy(() -> LeaseClient.open("azure-blob:///locks"))
+                .hasMessageContaining("add the artifact leasehold-provider-azure-blob");
         assertThatThrownBy(() -> LeaseClient.builder().open()).isInstanceOf(IllegalStateException.class);
         Awaitility.await().until(() -> before.containsAll(engineThreads()));
     }
