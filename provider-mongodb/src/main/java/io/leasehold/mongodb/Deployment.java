@@ -93,7 +93,7 @@ record Deployment(Kind kind, int members, int arbiters, boolean isDirect, Option
         if (members > 1 && 2 * (members - 1) <= members + arbiters && imitation.isEmpty()) {
             advice.add(
                     "the replica set has " + members + " members with data and " + arbiters
-                            + " arbiters, so all leases end if one with data is down: use three members with data, and no arbiter");
+                            + " without (arbiters), so all leases end if one with data is down: use three members with data, and no arbiter");
         }
         if (members > 1 && isDirect) {
             advice.add(

@@ -29,29 +29,25 @@ final class LinearizableReads {
     private static final int MOST_FLUSHES = 6;
 
     private final Commands commands;
-    private volatile boolean isStandalone;
+    private final Concerns concerns;
     private Future<?> flush = CompletableFuture.completedFuture("none yet");
     private boolean mayFlush = true;
 
-    LinearizableReads(Commands commands, boolean isStandalone) {
+    LinearizableReads(Commands commands, Concerns concerns) {
         this.commands = commands;
-        this.isStandalone = isStandalone;
+        this.concerns = concerns;
     }
 
     /** Adds the read concern to a {@code find} command, and blocks for its documents. */
     List<Document> find(Document find, Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(commands.awaitPrimary(timeout), LeaseClock.system());
         List<ServerDescription> servers = commands.cluster().getServerDescriptions();
-        if (servers.stream().anyMatch(ServerDescription::isReplicaSetMember)) {
-            isStandalone = false; // never back: a member that runs alone for maintenance may be behind
-        }
-        find.append("readConcern", new Document("level", isStandalone ? "local" : "linearizable"));
-        Future<Document> answer = commands.start(find, deadline.left());
+        Future<Document> answer = commands.start(concerns.read(find), deadline.left());
         try {
             if (needsJournalOfPrimary(servers)) {
                 flushUntil(answer, deadline);
             }
-            return Commands.documents(Commands.await(answer, deadline.left()));
+            return Commands.documents(concerns.checked(find, Commands.await(answer, deadline.left())));
         } catch (MongoException e) {
             throw MongoErrors.isDenied(e) ? MongoErrors.denied(e) : e;
         } finally {

@@ -42,6 +42,7 @@ final class MongoRecordStore implements RecordStore {
     private final Commands commands;
     private final Deployment deployment;
     private final Duration pollInterval;
+    private final Concerns concerns;
     private final LinearizableReads reads;
     private final Optional<ChangeStream> changes;
 
@@ -51,7 +52,8 @@ final class MongoRecordStore implements RecordStore {
         this.commands = commands;
         this.pollInterval = pollInterval;
         this.deployment = Deployment.of(commands, deadline.left());
-        this.reads = new LinearizableReads(commands, deployment.kind() == Deployment.Kind.STANDALONE);
+        this.concerns = new Concerns(deployment.kind() == Deployment.Kind.STANDALONE);
+        this.reads = new LinearizableReads(commands, concerns);
         CollectionCheck.requirePlain(commands, deployment, deadline);
         boolean notifies = !deployment.limits().containsKey(Capability.PUSH_WATCH);
         Optional<String> refusal = notifies ? ChangeStream.refusal(commands, deadline) : Optional.empty();
@@ -203,10 +205,9 @@ final class MongoRecordStore implements RecordStore {
 
     /** Sends a write once, and returns whether it has changed a document. */
     private boolean write(Document command, Duration timeout) throws InterruptedException {
-        command.append("writeConcern", new Document("w", "majority").append("j", true));
         Document answer;
         try {
-            answer = commands.send(command, commands.awaitPrimary(timeout));
+            answer = concerns.checked(command, commands.send(concerns.write(command), commands.awaitPrimary(timeout)));
         } catch (MongoException e) {
             throw MongoErrors.isDenied(e) ? MongoErrors.denied(e) : e;
         }

@@ -33,8 +33,19 @@ final class TestServers implements AutoCloseable {
         return new TestServers(directory, 1, List.of());
     }
 
-    /** Elections take 2 s instead of 10 s. All else is as MongoDB comes. */
-    static TestServers replicaSet(Path directory, int size, String... options) {
+    /**
+     * A set that recovers within the 10 s of rule 10.9. After a silent cut, a secondary reports its progress to the old primary for 30 s. Meanwhile the new
+     * one learns of it only by heartbeats, so each request waits for one.
+     */
+    static TestServers replicaSet(Path directory, int size) {
+        return replicaSet(
+                directory,
+                size,
+                "{electionTimeoutMillis: 2000, heartbeatIntervalMillis: 75, heartbeatTimeoutSecs: 2}",
+                "--setParameter=oplogNetworkTimeoutBufferSeconds=1");
+    }
+
+    static TestServers replicaSet(Path directory, int size, String settings, String... options) {
         String name = "set" + Integer.toHexString(directory.hashCode());
         TestServers set = new TestServers(
                 directory,
@@ -44,12 +55,8 @@ final class TestServers implements AutoCloseable {
         List<Document> members = IntStream.range(0, size)
                 .mapToObj(i -> new Document("_id", i).append("host", set.hosts.get(i)))
                 .toList();
-        Document config = new Document("_id", name)
-                .append("members", members)
-                .append(
-                        "settings",
-                        Document.parse(
-                                "{electionTimeoutMillis: 2000, heartbeatIntervalMillis: 400, heartbeatTimeoutSecs: 2}"));
+        Document config =
+                new Document("_id", name).append("members", members).append("settings", Document.parse(settings));
         set.run(0, new Document("replSetInitiate", config).toJson());
         set.awaitAll();
         return set;

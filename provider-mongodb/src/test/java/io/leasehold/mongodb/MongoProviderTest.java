@@ -1,0 +1,285 @@
+package io.leasehold.mongodb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoException;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.event.CommandListener;
+import com.mongodb.event.CommandStartedEvent;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
+import io.leasehold.UnsafeBackendException;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.RecordStore.Changes;
+import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.tck.FaultProxy;
+import io.leasehold.tck.FaultProxy.Direction;
+import io.leasehold.tck.ServerProcess;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.bson.BsonDocument;
+import org.bson.Document;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the TCK cannot know: the application's client, unsafe collections, and the errors that only MongoDB has. */
+@Tag("servers")
+class MongoProviderTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final LeaseRecord RECORD = LeaseRecord.neverUsed("key");
+
+    @TempDir
+    static Path directory;
+
+    private static TestServers server;
+
+    private final String name = "c" + UUID.randomUUID();
+    private final List<BsonDocument> sent = new CopyOnWriteArrayList<>();
+    private FaultProxy proxy;
+    private MongoClient careless;
+
+    @BeforeAll
+    static void start() {
+        server = TestServers.replicaSet(directory, 1);
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    @BeforeEach
+    void connect() {
+        proxy = server.proxy();
+        careless = MongoClients.create(MongoClientSettings.builder()
+                .applyConnectionString(new ConnectionString(TestServers.uri(proxy)
+                        + "&w=0&readConcernLevel=available&readPreference=secondaryPreferred&retryWrites=true&appName="
+                        + name))
+                .addCommandListener(new CommandListener() {
+                    @Override
+                    public void commandStarted(CommandStartedEvent event) {
+                        sent.add(event.getCommand().clone());
+                    }
+                })
+                .build());
+    }
+
+    @AfterEach
+    void disconnect() {
+        careless.close();
+        proxy.close();
+    }
+
+    private LeaseClient leases() {
+        return LeaseClient.builder()
+                .provider(MongoLeases.using(careless, "leases").collection(name))
+                .open();
+    }
+
+    private RecordStore store() throws InterruptedException {
+        return MongoRecordStore.open(
+                new Commands(careless, Namespaces.of("leases", name), () -> {}),
+                TIMEOUT,
+                TIMEOUT,
+                ProviderContext.system());
+    }
+
+    private List<BsonDocument> sent(String... commands) {
+        return sent.stream()
+                .filter(command -> List.of(commands).contains(command.getFirstKey()))
+                .toList();
+    }
+
+    private void failOnce(String command, String how) {
+        server.run(
+                0,
+                "{configureFailPoint: 'failCommand', mode: {times: 1}, data: {failCommands: ['%s'], appName: '%s', %s}}"
+                        .formatted(command, name, how));
+    }
+
+    private void administer(String command) {
+        server.database().runCommand(Document.parse(command.replace("NAME", name)));
+    }
+
+    @Test
+    void theApplicationsClientWeakensNothingAndStaysOpen() throws Exception {
+        try (LeaseClient leases = leases()) {
+            leases.acquire("key", TIMEOUT).release();
+        }
+        assertThat(sent("insert", "update"))
+                .isNotEmpty()
+                .allSatisfy(write -> assertThat(write)
+                        .containsEntry("writeConcern", BsonDocument.parse("{w: 'majority', j: true}"))
+                        .doesNotContainKey("txnNumber"));
+        assertThat(sent("find"))
+                .isNotEmpty()
+                .allSatisfy(read -> assertThat(read)
+                        .containsEntry("readConcern", BsonDocument.parse("{level: 'linearizable'}"))
+                        .containsKey("maxTimeMS"));
+        assertThat(careless.getDatabase("leases")
+                        .getCollection(name)
+                        .find(new Document("_id", "key"))
+                        .first())
+                .containsOnlyKeys("_id", "version", "record");
+    }
+
+    @Test
+    void aWriteWhoseAnswerIsLostIsNeitherRepeatedNorRefused() throws Exception {
+        try (RecordStore store = store()) {
+            Version first = store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT)
+                    .version()
+                    .orElseThrow();
+            proxy.drop(Direction.TO_CLIENT, answer -> new String(answer, UTF_8).contains("nModified"));
+            assertThatThrownBy(() -> store.compareAndSet("key", first, RECORD, TIMEOUT))
+                    .isInstanceOf(MongoException.class);
+            assertThat(sent("update")).hasSize(1);
+            assertThat(store.read("key", TIMEOUT).orElseThrow().version()).isNotEqualTo(first);
+        }
+    }
+
+    @Test
+    void withoutAMajorityNeitherASuccessNorARefusalCounts() throws Exception {
+        try (RecordStore store = store()) {
+            for (int i = 0; i < 2; i++) {
+                failOnce("insert", "writeConcernError: {code: 64, errmsg: 'waiting for replication timed out'}");
+                assertThatThrownBy(() -> store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT))
+                        .isInstanceOf(LeaseOutcomeUnknownException.class);
+                assertThat(store.read("key", TIMEOUT)).isPresent();
+            }
+        }
+    }
+
+    @Test
+    void openingAndListingOutlastAStepDown() throws Exception {
+        failOnce("listCollections", "errorCode: 11602");
+        try (RecordStore store = store()) {
+            store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT);
+            failOnce("find", "errorCode: 11602");
+            assertThat(store.keys("k", TIMEOUT).iterator().next()).isEqualTo("key");
+            assertThat(sent("listCollections", "find")).hasSize(4);
+        }
+    }
+
+    @Test
+    void aReadThatWaitsForThePrimarysJournalHasItFlushed() throws Exception {
+        try (RecordStore store = store()) {
+            store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT);
+            failOnce("find", "blockConnection: true, blockTimeMS: 500");
+            assertThat(store.read("key", TIMEOUT)).isPresent();
+            await().untilAsserted(() -> assertThat(sent("delete"))
+                    .isNotEmpty()
+                    .allSatisfy(flush ->
+                            assertThat(flush).containsEntry("writeConcern", BsonDocument.parse("{w: 1, j: true}"))));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            {createIndexes: 'NAME', indexes: [{key: {at: 1}, name: 'old', expireAfterSeconds: 60}]} | TTL index 'old'
+            {createIndexes: 'NAME', indexes: [{key: {mail: 1}, name: 'one', unique: true}]} | unique index 'one'
+            {create: 'NAME', capped: true, size: 4096} | capped
+            {create: 'NAME', collation: {locale: 'en', strength: 1}} | collation
+            {create: 'NAME', viewOn: 'probe', pipeline: []} | view
+            {create: 'NAME', timeseries: {timeField: 'at'}} | timeseries
+            """)
+    void anUnsafeCollectionIsRefused(String command, String reason) throws Exception {
+        try (RecordStore earlier = store()) {
+            administer(command);
+            assertThatThrownBy(this::leases)
+                    .isInstanceOf(UnsafeBackendException.class)
+                    .hasMessageContainingAll(name, reason);
+            assertThat(earlier.advice(TIMEOUT)).singleElement().asString().contains(reason);
+        }
+    }
+
+    @Test
+    void aValidatorIsNamed() {
+        administer("{create: 'NAME', validator: {price: {$exists: true}}}");
+        try (LeaseClient leases = leases()) {
+            assertThatThrownBy(() -> leases.tryAcquire("key"))
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("validator");
+        }
+    }
+
+    @Test
+    void documentsOfOthersStayAsTheyAre() throws Exception {
+        administer("{insert: 'NAME', documents: [{_id: 'report', lockedBy: 'h1'}, {_id: 7}, {_id: ''}]}");
+        try (LeaseClient leases = leases();
+                RecordStore store = store()) {
+            assertThatThrownBy(() -> leases.tryAcquire("report")).isInstanceOf(InvalidLeaseRecordException.class);
+            assertThat(store.keys("", TIMEOUT)).containsExactly("report");
+            assertThat(sent("insert", "update")).isEmpty();
+        }
+    }
+
+    @Test
+    void oneStreamServesAllWatchesAndOutlastsADrop() throws Exception {
+        AtomicInteger hints = new AtomicInteger();
+        List<Callable<Stored>> pushed = new CopyOnWriteArrayList<>();
+        try (RecordStore store = store()) {
+            store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT);
+            sent.clear();
+            store.watch("key", new Changes() {
+                @Override
+                public void mayHaveChanged() {
+                    hints.incrementAndGet();
+                }
+
+                @Override
+                public void wrote(Callable<Stored> now) {
+                    pushed.add(now);
+                }
+            });
+            for (int i = 0; i < 50; i++) {
+                store.watch("other-" + i, () -> {});
+            }
+            await().atMost(TIMEOUT).until(() -> hints.get() == 2);
+            assertThat(sent("aggregate")).hasSize(1);
+            administer("{drop: 'NAME'}");
+            await().atMost(TIMEOUT).until(() -> hints.get() == 3);
+            Version next = store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT)
+                    .version()
+                    .orElseThrow();
+            await().atMost(TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(pushed).extracting(Callable::call).contains(new Stored(RECORD, next)));
+            sent.clear();
+        }
+        await("the end of the stream in a client that stays open")
+                .atMost(TIMEOUT)
+                .until(() -> !sent("killCursors").isEmpty());
+    }
+
+    @Test
+    void aServerThatIsDownIsNamed() {
+        int port = ServerProcess.freePort();
+        assertThatThrownBy(() -> LeaseClient.open("mongodb://127.0.0.1:" + port + "/?connect-timeout=500ms"))
+                .isInstanceOf(LeaseUnavailableException.class)
+                .hasMessageContainingAll("no primary", "127.0.0.1:" + port);
+    }
+}
