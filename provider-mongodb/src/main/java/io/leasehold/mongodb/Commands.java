@@ -12,10 +12,8 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.spi.BlockingRequests;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.bson.Document;
 
@@ -24,8 +22,6 @@ import org.bson.Document;
  * application's settings cannot weaken them. Thread-safe.
  */
 final class Commands implements AutoCloseable {
-
-    private static final Duration LONGEST = Duration.ofMillis(Integer.MAX_VALUE); // the server's limit for maxTimeMS
 
     private final MongoClient client;
     private final MongoNamespace namespace;
@@ -107,13 +103,13 @@ final class Commands implements AutoCloseable {
     }
 
     Future<Document> start(Document command, Duration timeout) {
-        return requests.start(() -> within(timeout).runCommand(command, ReadPreference.primary()));
+        return requests.start(
+                () -> within(timeout).runCommand(DriverTimeouts.limit(command, timeout), ReadPreference.primary()));
     }
 
     /** For calls on a thread of the caller's own: an interrupt does not end them. */
     MongoDatabase within(Duration timeout) {
-        long millis = Collections.min(List.of(timeout, LONGEST)).toMillis();
-        return database.withTimeout(Math.max(1, millis), TimeUnit.MILLISECONDS); // 0 would mean for ever
+        return DriverTimeouts.limit(database, timeout);
     }
 
     /** The documents of an answer. It must have them all, or a record that was left out would count as a free key. */

@@ -33,7 +33,7 @@ public final class MongoLeases implements ProviderBuilder {
     /**
      * Starts with a client, which the provider never closes. Does not block.
      *
-     * @param client of driver 5.2 or newer. Its write concern, read concern, read preference and retries do not apply to leases
+     * @param client of driver 4.11 or newer. Its write concern, read concern, read preference and retries do not apply to leases
      * @throws IllegalArgumentException if the database has an invalid name, or is one of the server's own
      */
     public static MongoLeases using(MongoClient client, String database) {

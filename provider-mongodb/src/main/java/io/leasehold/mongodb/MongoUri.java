@@ -88,9 +88,9 @@ final class MongoUri {
                 .applyConnectionString(parsed)
                 .applyToSslSettings(tls::applyTo)
                 .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(1, TimeUnit.DAYS))
-                .timeout(1, TimeUnit.SECONDS) // only for close, which would wait for a silent server for ever
                 .retryWrites(false)
                 .retryReads(false);
+        DriverTimeouts.limit(client);
         if (pool != null && pool > 0 && pool < SMALLEST_POOL) {
             client.applyToConnectionPoolSettings(connections -> connections.maxSize(SMALLEST_POOL));
         }
