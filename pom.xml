@@ -48,6 +48,7 @@
     <module>provider-zookeeper</module>
     <module>provider-dynamodb</module>
     <module>provider-s3</module>
+    <module>provider-azure-blob</module>
     <module>provider-kubernetes</module>
     <module>provider-redis</module>
     <module>provider-jdbc</module>
@@ -79,6 +80,12 @@
 
     <!-- Run time. The newest of each need not resolve: after raising one, run ./verify with an empty local repository. -->
     <awssdk.version>2.54.15</awssdk.version>
+    <azure-blob.version>12.35.0</azure-blob.version>
+    <azure-identity.version>1.18.4</azure-identity.version>
+    <!-- That of the AWS SDK. -->
+    <httpcore.version>5.4.3</httpcore.version>
+    <!-- For Lettuce and the Azure SDK. -->
+    <reactor.version>3.7.19</reactor.version>
     <caffeine.version>3.3.1</caffeine.version>
     <curator.version>5.9.0</curator.version>
     <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
@@ -314,6 +321,47 @@
         <groupId>org.mongodb</groupId>
         <artifactId>mongodb-driver-sync</artifactId>
         <version>${mongodb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-storage-blob</artifactId>
+        <version>${azure-blob.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-identity</artifactId>
+        <version>${azure-identity.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.projectreactor</groupId>
+        <artifactId>reactor-core</artifactId>
+        <version>${reactor.version}</version>
+      </dependency>
+      <!-- The libraries below azure-identity ask for several versions of these four. -->
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-json</artifactId>
+        <version>1.5.1</version>
+      </dependency>
+      <dependency>
+        <groupId>com.microsoft.azure</groupId>
+        <artifactId>msal4j</artifactId>
+        <version>1.23.1</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna</artifactId>
+        <version>5.17.0</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna-platform</artifactId>
+        <version>5.17.0</version>
       </dependency>
       <!-- Rivals, for benchmarks alone. -->
       <dependency>
@@ -895,6 +943,7 @@
                     <!-- Nobody gets a driver or Spring without asking for it. A module that is there for one has the property "brings". -->
                     <bannedDependencies>
                       <excludes>
+                        <exclude>com.azure</exclude>
                         <exclude>com.h2database:h2</exclude>
                         <exclude>com.mysql</exclude>
                         <exclude>io.etcd</exclude>

@@ -86,6 +86,11 @@
       </dependency>
       <dependency>
         <groupId>io.leasehold</groupId>
+        <artifactId>leasehold-provider-azure-blob</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId>
         <artifactId>leasehold-provider-kubernetes</artifactId>
         <version>${project.version}</version>
       </dependency>

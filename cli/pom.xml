@@ -71,6 +71,10 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-azure-blob</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-kubernetes</artifactId>
     </dependency>
     <dependency>

@@ -4,6 +4,7 @@
 # Debian keeps some servers in /usr/sbin, which only root has on the PATH.
 export PATH=$PATH:/usr/sbin:/sbin:${root:?}/target/conda/bin:$root/target/conda-mysqld/bin:$root/target/conda-valkey-server/bin
 PATH=$PATH:$root/target/conda-kube-apiserver/bin:$root/target/conda-kubectl/bin:$root/target/conda-mongod/bin
+PATH=$PATH:$root/target/npm/node_modules/.bin
 
 # The released commits, one a line, which the step "upgrade" starts from. build/baseline adds to the file.
 releases_file=$root/tests/compatibility/src/test/resources/baseline/commits
@@ -28,15 +29,16 @@ programs_of() {
   provider-jdbc) echo pg_ctl pgbouncer pgpool mariadbd mysqld kill ;;
   provider-mongodb) echo mongod openssl kill ;;
   provider-s3) echo minio kill ;;
+  provider-azure-blob) echo azurite-blob kill ;;
   provider-kubernetes) echo kube-apiserver kubectl etcd openssl kill ;;
   provider-raft)
     echo prometheus kill gcc
     ! is_root || echo ip iptables
     ;;
   servers | slow | newer-jdk)
-    echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
+    echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio azurite-blob kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
-  consumers) echo etcd redis-server mongod minio nats-server kube-apiserver kubectl openssl ;;
+  consumers) echo etcd redis-server mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;
   package) echo help2man mmdebstrap ;;
   documents) programs_of servers && echo ip curl ;;
   release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer pgpool valkey-server nats-server help2man mmdebstrap ;;
@@ -59,7 +61,15 @@ package_of() {
   esac
 }
 
-# Fails for a program that comes from Debian.
+# Fails for a program that does not come from npm.
+npm_package_of() {
+  case $1 in
+  azurite-blob) echo azurite@3.35.0 ;; # 3.37 needs Node.js 22, which Debian 12 lacks
+  *) return 1 ;;
+  esac
+}
+
+# Fails for a program that does not come from conda-forge.
 conda_package_of() {
   case $1 in
   kube-apiserver) echo kubernetes-server ;; # it brings kube-scheduler along
@@ -137,6 +147,8 @@ missing_prerequisites() {
   for program in $programs; do
     if conda_package_of "$program" >/dev/null; then
       echo "  $program is missing: micromamba create -p $(conda_directory_of "$program") -c conda-forge $(conda_package_of "$program")"
+    elif npm_package_of "$program" >/dev/null; then
+      echo "  $program is missing: npm install --prefix target/npm --ignore-scripts $(npm_package_of "$program")"
     else
       echo "  $program is missing: apt-get install $(package_of "$program")"
     fi

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The steps of ./verify. Each builds what it needs, so that it can run alone. pom.xml defines the tiers by JUnit tags.
 
-providers=(local etcd zookeeper dynamodb s3 kubernetes redis jdbc mongodb raft)
+providers=(local etcd zookeeper dynamodb s3 azure-blob kubernetes redis jdbc mongodb raft)
 
 # The long tests mostly wait, so two classes of a module run at once. Each has a JVM of its own, because some count its threads.
 side_by_side=-DforkCount=2
@@ -28,7 +28,7 @@ step_servers() {
 
 step_provider() {
   local module=provider-$1 classes='*Test' excluded=capacity status=0 variable
-  variable=LEASEHOLD_$(tr '[:lower:]' '[:upper:]' <<<"$1")_URI
+  variable=LEASEHOLD_$(tr '[:lower:]-' '[:upper:]_' <<<"$1")_URI
   if [ -n "${!variable:-}" ] && is_among "$1" etcd zookeeper dynamodb redis; then
     echo "verify: $variable names a server that runs, so the TCK runs there, without faults of the server"
     classes='Outside*Tck'
@@ -37,7 +37,7 @@ step_provider() {
   is_root || excluded+=,root
 
   rm -rf "$module/target/tck"
-  maven_test -pl "$module" -am "$side_by_side" "-Dtest=io/leasehold/$1/**/$classes" "-DexcludedGroups=$excluded" \
+  maven_test -pl "$module" -am "$side_by_side" "-Dtest=io/leasehold/${1//-//}/**/$classes" "-DexcludedGroups=$excluded" \
     "-Dleasehold.tck.commit=$(tested_commit)" || status=$?
   record_results "$module/target/tck"
   if [ "$1" = raft ] && ! is_root; then
@@ -48,7 +48,7 @@ step_provider() {
 
 # Those of the providers and of the simulation run in their steps.
 step_slow() {
-  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]}")" -Dgroups=slow -DexcludedGroups=upgrade "$side_by_side"
+  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]//-//}")" -Dgroups=slow -DexcludedGroups=upgrade "$side_by_side"
 }
 
 step_simulation() {

@@ -1,0 +1,150 @@
+package io.leasehold.azure.blob;
+
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.BlockingRequests;
+import io.leasehold.recordstore.spi.Pages;
+import io.leasehold.recordstore.spi.ParallelRequests;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** Keeps each record in one block blob, whose ETag is the version. Azure gives each write a new one, whatever the content. */
+final class AzureBlobRecordStore implements RecordStore {
+
+    private static final int READS_AT_A_TIME = 32;
+    private static final int DELETIONS_AT_A_TIME = 8;
+
+    private final Blobs blobs;
+    private final BlobNames names;
+    private final Advice advice;
+    private final UnaryOperator<StoreFeatures.Builder> readCosts;
+    private final ParallelRequests reads =
+            new ParallelRequests(READS_AT_A_TIME, "leasehold-azure-blob-read", LeaseClock.system());
+    private final BlockingRequests deletions = new BlockingRequests("leasehold-azure-blob-delete");
+
+    AzureBlobRecordStore(Blobs blobs, BlobNames names, Advice advice, UnaryOperator<StoreFeatures.Builder> readCosts) {
+        this.blobs = blobs;
+        this.names = names;
+        this.advice = advice;
+        this.readCosts = readCosts;
+    }
+
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        return readCosts.apply(declared.toBuilder()).build();
+    }
+
+    @Override
+    public Optional<Stored> read(String key, Duration timeout) throws Exception {
+        return blobs.get(names.of(key), RecordCodec.MAX_BYTES, timeout)
+                .map(blob -> new Stored(decode(key, blob.bytes()), new Version(blob.version())));
+    }
+
+    private static LeaseRecord decode(String key, byte[] bytes) {
+        if (bytes.length > RecordCodec.MAX_BYTES) { // the codec would name the length of the part that was read
+            throw new InvalidLeaseRecordException(
+                    key, "record", "a longer blob", "at most " + RecordCodec.MAX_BYTES + " bytes");
+        }
+        return RecordCodec.decode(key, bytes);
+    }
+
+    @Override
+    public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers) {
+        keys.forEach(key -> reads.send(key, timeout, answers, left -> read(key, left)));
+    }
+
+    @Override
+    public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
+        return blobs.put(names.of(key), expected.text(), RecordCodec.encode(record), timeout)
+                .map(version -> Written.as(new Version(version)))
+                .orElse(Written.REFUSED);
+    }
+
+    @Override
+    public boolean delete(String key, Version expected, Duration timeout) throws Exception {
+        return blobs.delete(names.of(key), expected.text(), timeout);
+    }
+
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        List<Future<Boolean>> answers = new ArrayList<>();
+        try {
+            for (Map.Entry<String, Version> record : expected.entrySet()) {
+                if (answers.size() >= DELETIONS_AT_A_TIME) {
+                    BlockingRequests.await(answers.get(answers.size() - DELETIONS_AT_A_TIME), deadline.left());
+                }
+                answers.add(deletions.start(() -> delete(record.getKey(), record.getValue(), deadline.left())));
+            }
+            for (Future<Boolean> answer : answers) {
+                BlockingRequests.await(answer, deadline.left());
+            }
+        } finally {
+            answers.forEach(answer -> answer.cancel(true));
+        }
+    }
+
+    @Override
+    public Iterable<String> keys(String prefix, Duration timeout) {
+        return () -> new Pages<>(new Listing(prefix, new Deadline(timeout, LeaseClock.system())::left));
+    }
+
+    @Override
+    public Stream<String> scanKeys(
+            String prefix, Supplier<Duration> timeouts, Consumer<InvalidLeaseRecordException> nameless) {
+        return new Pages<>(new Listing(prefix, timeouts)).stream();
+    }
+
+    /** Reads the keys of the folder, a page at a time. */
+    private final class Listing implements Pages.Source<String> {
+        private final String prefix;
+        private final Supplier<Duration> timeouts;
+        private String marker = "";
+        private boolean isOver;
+
+        private Listing(String prefix, Supplier<Duration> timeouts) {
+            this.prefix = prefix;
+            this.timeouts = timeouts;
+        }
+
+        @Override
+        public Optional<List<String>> next() throws Exception {
+            if (isOver) {
+                return Optional.empty();
+            }
+            try {
+                ListPage page = blobs.list(names.folder(), marker, timeouts.get());
+                marker = page.nextMarker();
+                isOver = marker.isEmpty();
+                return Optional.of(names.keys(page.names(), prefix));
+            } catch (RequestException e) {
+                throw e.asUnavailable();
+            }
+        }
+    }
+
+    @Override
+    public List<String> advice(Duration timeout) throws InterruptedException {
+        return advice.find(timeout);
+    }
+
+    @Override
+    public void close() {
+        reads.close();
+        deletions.close();
+        blobs.close();
+    }
+}
