@@ -48,8 +48,8 @@ final class Delivery {
             throw e;
         } catch (RuntimeException e) {
             RequestException failure = RequestException.unanswered(what, e);
-            // counts as a read, so that no other thread can still send the body
-            boolean isUnsent = isWrite && delivery.bodyReads.getAndIncrement() == 0;
+            // counts as a repetition, which nothing takes back, so that no other thread can still send the body
+            boolean isUnsent = isWrite && delivery.bodyReads.getAndAdd(2) == 0;
             throw isUnsent ? failure.asUnavailable() : failure;
         }
     }

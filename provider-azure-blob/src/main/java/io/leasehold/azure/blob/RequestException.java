@@ -43,8 +43,10 @@ final class RequestException extends RuntimeException {
         StringWriter trace = new StringWriter();
         error.printStackTrace(new PrintWriter(trace));
         boolean quotesSignature = SIGNATURE.matcher(trace.toString()).find();
-        Throwable shown = error instanceof UncheckedIOException wrapper ? wrapper.getCause() : error;
-        String reason = SIGNATURE.matcher(String.valueOf(shown)).replaceAll("$1***");
+        // the SDK's own words on a failed login do not say why it failed
+        Throwable root = causes(error).reduce(error, (outer, inner) -> inner);
+        String shown = error instanceof UncheckedIOException ? String.valueOf(error.getCause()) : root.toString();
+        String reason = SIGNATURE.matcher(shown).replaceAll("$1***");
         return new RequestException(kindOf(error), "cannot " + what + ": " + reason, quotesSignature ? null : error);
     }
 
