@@ -14,11 +14,13 @@
   <packaging>pom</packaging>
 
   <modules>
+    <module>azure-blob</module>
     <module>dynamodb</module>
     <module>etcd</module>
     <module>jdbc</module>
     <module>kubernetes</module>
     <module>local</module>
+    <module>mongodb</module>
     <module>raft</module>
     <module>redis</module>
     <module>s3</module>

@@ -34,6 +34,7 @@ class ClassPathsTest {
     private static final String AWS = "software.amazon.awssdk:dynamodb:2.54.15";
 
     private static final String AWS_NETTY = "software.amazon.awssdk:netty-nio-client:2.54.15";
+    private static final String AZURE = "com.azure:azure-storage-blob:12.35.0";
     private static final String LETTUCE_6 = "io.lettuce:lettuce-core:6.6.0.RELEASE";
     private static final String LETTUCE_7 = "io.lettuce:lettuce-core:7.7.0.RELEASE";
     private static final String JETCD_ON_VERTX_4 = "io.etcd:jetcd-core:0.8.5";
@@ -42,10 +43,11 @@ class ClassPathsTest {
     private static final String H2 = "com.h2database:h2:2.4.240";
     private static final String MEMBER = "io.leasehold:leasehold-raft-member:" + System.getProperty("leasehold.version");
 
-    private static final String[] ALL = {"redis", "etcd", "zookeeper", "raft", "dynamodb", "s3", "kubernetes", "jdbc", "local", H2, MEMBER};
+    private static final String[] ALL = {"redis", "etcd", "zookeeper", "raft", "dynamodb", "s3", "azure-blob", "kubernetes", "jdbc", "mongodb", "local", H2, MEMBER};
 
     /** Programs of src/programs that use a client of the application, each with the provider whose server it needs. */
-    private static final Map<String, String> OWN_CLIENTS = Map.of("OwnLettuce", "redis", "OwnJetcd", "etcd", "OwnJetcdLease", "etcd", "OwnAws", "dynamodb");
+    private static final Map<String, String> OWN_CLIENTS =
+            Map.of("OwnLettuce", "redis", "OwnJetcd", "etcd", "OwnJetcdLease", "etcd", "OwnAws", "dynamodb", "OwnAzure", "azure-blob");
 
     private static final String MERGE = "ServicesResourceTransformer";
 
@@ -63,6 +65,9 @@ class ClassPathsTest {
             app(Project.of("aws-last", "redis", "zookeeper", "raft", AWS), "netty-common-4.1").with("OwnAws"),
             app(Project.of("aws-last-etcd", "etcd", "redis", AWS), "netty-common-4.2").with("OwnAws"),
             app(Project.of("aws-netty-first", AWS_NETTY, AWS, "etcd", "redis"), "netty-common-4.1").with("OwnAws"),
+            app(Project.of("azure-first", "azure-blob", "etcd", "redis", "zookeeper", "raft"), "netty-common-4.2"),
+            app(Project.of("azure-last", LETTUCE_6, "redis", "raft", "azure-blob"), "netty-common-4.1", "reactor-core-3.6"),
+            app(Project.of("own-azure", "azure-blob", "redis", AZURE), "azure-core-http-netty").with("OwnAzure"),
             app(Project.of("redis-first", "redis", "zookeeper", "raft"), "netty-common-4.1"),
             app(Project.of("raft-first", "raft", "zookeeper", "redis"), "netty-common-4.1"),
             app(Project.of("lettuce-6-first", LETTUCE_6, "redis", "raft"), "lettuce-core-6.6", "netty-common-4.1").with("OwnLettuce"),

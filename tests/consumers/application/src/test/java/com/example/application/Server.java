@@ -2,6 +2,9 @@ package com.example.application;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.tck.ServerProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +23,7 @@ final class Server implements AutoCloseable {
     Server(String provider, Path directory) {
         this.provider = provider;
         this.directory = directory;
-        String running = System.getenv("LEASEHOLD_" + provider.toUpperCase(Locale.ROOT) + "_URI");
+        String running = System.getenv("LEASEHOLD_" + provider.toUpperCase(Locale.ROOT).replace('-', '_') + "_URI");
         this.uri = running == null ? start(ServerProcess.freePort()) : running;
     }
 
@@ -31,6 +34,21 @@ final class Server implements AutoCloseable {
     private String start(int port) {
         String address = "127.0.0.1:" + port;
         switch (provider) {
+            case "azure-blob" -> {
+                start(
+                        port,
+                        List.of(
+                                "env",
+                                "AZURITE_ACCOUNTS=local:c2VjcmV0",
+                                "azurite-blob",
+                                "--disableTelemetry",
+                                "--skipApiVersionCheck",
+                                "--inMemoryPersistence",
+                                "--blobHost=127.0.0.1",
+                                "--blobPort=" + port));
+                String secret = "DefaultEndpointsProtocol=http;AccountName=local;AccountKey=c2VjcmV0;BlobEndpoint=http://" + address + "/local";
+                return "azure-blob:///leases?create=true&connection-string-file=" + write("connection-string", secret);
+            }
             case "dynamodb" -> {
                 startJava(
                         port,
@@ -73,6 +91,10 @@ final class Server implements AutoCloseable {
             case "local" -> {
                 return "file://" + directory;
             }
+            case "mongodb" -> {
+                start(port, List.of("sh", "-c", "mkdir -p data && exec mongod --dbpath data --nounixsocket --bind_ip 127.0.0.1 --port " + port));
+                return "mongodb://" + address + "/db";
+            }
             case "raft" -> {
                 String settings = "?smallest-ttl=1s";
                 startJava(
@@ -107,6 +129,14 @@ final class Server implements AutoCloseable {
     public static void main(String[] uri) throws InterruptedException {
         try (LeaseClient member = LeaseClient.open(uri[0])) {
             Thread.currentThread().join();
+        }
+    }
+
+    private Path write(String file, String text) {
+        try {
+            return Files.writeString(directory.resolve(file), text);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
