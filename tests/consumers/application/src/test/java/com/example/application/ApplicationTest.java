@@ -110,6 +110,7 @@ class ApplicationTest extends LeaseProviderTck {
         @Override
         public List<String> sharedThreads() {
             return List.of(
+                    "BufferPoolPruner",
                     "CompletableFutureDelayScheduler",
                     "FailsafeDelayScheduler",
                     "ObjectCleanerThread",
