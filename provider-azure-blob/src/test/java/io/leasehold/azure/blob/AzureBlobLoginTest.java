@@ -152,6 +152,8 @@ class AzureBlobLoginTest {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                // the runtime of build/package has these, but no java.desktop
+                "--limit-modules=java.logging,java.management,java.sql,jdk.crypto.ec,jdk.unsupported",
                 "-Djdk.net.hosts.file=" + hosts,
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=trace",
                 "-cp",
