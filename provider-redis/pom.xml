@@ -36,6 +36,11 @@
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
     </dependency>
+    <!-- Lettuce asks for an older one than the Azure SDK. It is named so that applications get the version of our tests. -->
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-tck</artifactId>
