@@ -2,7 +2,9 @@ package io.leasehold.mongodb;
 
 import com.mongodb.MongoCommandException;
 import com.mongodb.MongoException;
+import com.mongodb.MongoNodeIsRecoveringException;
 import com.mongodb.MongoSecurityException;
+import com.mongodb.MongoSocketException;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
@@ -18,8 +20,8 @@ final class MongoErrors {
     private static final int UNAUTHORIZED = 13;
     private static final int REFUSED_BY_ATLAS = 8_000;
 
-    /** BadValue, FailedToParse, CommandNotFound, InvalidOptions, CommandNotSupported, NotAReplicaSet, NotImplemented, and DocumentDB's code. */
-    private static final Set<Integer> UNSUPPORTED = Set.of(2, 9, 59, 72, 115, 123, 238, 303);
+    /** BadValue, FailedToParse, CommandNotFound, InvalidOptions, CommandNotSupported, NotAReplicaSet, NotImplemented, DocumentDB's code, and two for missing change streams. */
+    private static final Set<Integer> UNSUPPORTED = Set.of(2, 9, 59, 72, 115, 123, 238, 303, 40_324, 40_573);
 
     private MongoErrors() {}
 
@@ -39,7 +41,10 @@ final class MongoErrors {
 
     /** Whether the login or a right is missing. Then the server has not run the command. */
     static boolean isDenied(Throwable error) {
-        return error instanceof MongoSecurityException
+        // The driver also reports a broken connection or a shutdown during the login as a failed login.
+        boolean isOutage = error.getCause() instanceof MongoSocketException
+                || error.getCause() instanceof MongoNodeIsRecoveringException;
+        return (error instanceof MongoSecurityException && !isOutage)
                 || (error instanceof MongoCommandException refused
                         && (refused.getCode() == UNAUTHORIZED || refused.getCode() == REFUSED_BY_ATLAS));
     }

@@ -57,6 +57,7 @@ class MongoSecurityTest {
         server = new MongoLauncher(directory)
                 .options(
                         "--replSet=secure",
+                        "--setParameter=enableTestCommands=1",
                         "--keyFile=" + key,
                         "--tlsMode=requireTLS",
                         "--tlsCertificateKeyFile=" + certificates.issue("server"),
@@ -177,6 +178,17 @@ class MongoSecurityTest {
         take(untrusted + "&tlsAllowInvalidCertificates=true");
         take(misnamed + "&tlsAllowInvalidHostnames=true");
         take(login("app").replace("tls=true&tlsCAFile", "tls=on&tls-ca"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"closeConnection: true", "errorCode: 91"})
+    void aBreakOrAShutdownDuringTheLoginIsNoRefusal(String fault) throws Exception {
+        run(
+                root,
+                "admin",
+                "{configureFailPoint: 'failCommand', mode: {times: 1}, data: {failCommands: ['saslContinue'], appName: 'broken', "
+                        + fault + "}}");
+        take(login("app") + "&appName=broken");
     }
 
     @Test
