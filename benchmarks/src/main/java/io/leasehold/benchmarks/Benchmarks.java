@@ -46,7 +46,7 @@ final class Benchmarks implements Callable<Integer> {
     private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_650);
 
     private static final List<String> BEHIND_PROXY =
-            List.of("redis", "redis-fsync", "postgresql", "mariadb", "etcd", "zookeeper");
+            List.of("redis", "redis-fsync", "postgresql", "mariadb", "mongodb", "etcd", "zookeeper");
 
     private static final Logger GRPC = Logger.getLogger("io.grpc"); // a logger that nobody refers to forgets its level
 
@@ -332,7 +332,7 @@ final class Benchmarks implements Callable<Integer> {
     int busyKeys(
             @Parameters(
                             paramLabel = "NAME",
-                            description = "redis, redis-fsync, postgresql, mariadb, etcd or zookeeper.")
+                            description = "redis, redis-fsync, postgresql, mariadb, mongodb, etcd or zookeeper.")
                     String name,
             @Option(
                             names = "--round-trip",

@@ -105,6 +105,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
             case "zookeeper" -> List.of(ours, BareDrivers.zooKeeper(uri), Rivals.curator(uri));
             case "dynamodb" -> List.of(ours, BareDrivers.dynamoDb(uri), Rivals.amazonLockClient(uri));
             case "jdbc" -> List.of(ours, BareDrivers.sql(uri), Rivals.shedLock(uri), Rivals.springIntegration(uri));
+            case "mongodb" -> List.of(ours, Rivals.shedLockOnMongo(uri));
             case "raft" -> List.of(ours, BareDrivers.raft(uri));
             case "s3", "file", "local" -> List.of(ours);
             default -> throw new IllegalArgumentException("no contenders are known for " + uri);

@@ -39,7 +39,7 @@ public final class RequestCounter {
     }
 
     static boolean counts(String uri) {
-        return !uri.startsWith("file:") && !uri.startsWith("local:");
+        return !uri.startsWith("file:") && !uri.startsWith("local:") && !uri.startsWith("mongodb:");
     }
 
     /** How many keys a Redis server has, of any program. */

@@ -5,12 +5,15 @@ import com.amazonaws.services.dynamodbv2.AmazonDynamoDBLockClient;
 import com.amazonaws.services.dynamodbv2.AmazonDynamoDBLockClientOptions;
 import com.amazonaws.services.dynamodbv2.LockItem;
 import com.amazonaws.services.dynamodbv2.model.LockCurrentlyUnavailableException;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
 import com.zaxxer.hikari.HikariDataSource;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.support.Observers;
 import io.leasehold.benchmarks.Contender.Opener;
 import io.leasehold.benchmarks.LockClient.Held;
+import java.io.Closeable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -18,8 +21,10 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
+import net.javacrumbs.shedlock.provider.mongo.MongoLockProvider;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.redisson.Redisson;
@@ -173,14 +178,28 @@ final class Rivals {
                             .withJdbcTemplate(new JdbcTemplate(pool))
                             .usingDbTime()
                             .build());
-            return new LockClient(
-                    key -> locks.lock(new LockConfiguration(Instant.now(), key, ttl, Duration.ZERO))
-                            .orElseThrow()::unlock,
-                    key -> locks.lock(new LockConfiguration(Instant.now(), key, ttl, Duration.ZERO))
-                            .isPresent(),
-                    pool);
+            return shedLockClient(locks, ttl, pool);
         });
         return new Contender(waiting.name(), waiting.role(), uri, false, waiting.opener());
+    }
+
+    /** Writes as durably as Leasehold does. */
+    static Contender shedLockOnMongo(String uri) {
+        Contender waiting = Contender.rival("ShedLock", SimpleLock.class, "", uri, ttl -> {
+            MongoClient client = MongoClients.create(uri + "?w=majority&journal=true");
+            return shedLockClient(
+                    new MongoLockProvider(client.getDatabase("bench").getCollection("shedLock")), ttl, client);
+        });
+        return new Contender(waiting.name(), waiting.role(), uri, false, waiting.opener());
+    }
+
+    private static LockClient shedLockClient(LockProvider locks, Duration ttl, Closeable driver) {
+        return new LockClient(
+                key -> locks.lock(new LockConfiguration(Instant.now(), key, ttl, Duration.ZERO))
+                        .orElseThrow()::unlock,
+                key -> locks.lock(new LockConfiguration(Instant.now(), key, ttl, Duration.ZERO))
+                        .isPresent(),
+                driver);
     }
 
     /** A client that waits asks ten times a second, which is the default. */

@@ -235,11 +235,11 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
                 .start();
     }
 
-    private static RunningServer start(Launcher launcher) {
+    static RunningServer start(Launcher launcher) {
         return launcher.prefix(ChildJvm.endingWithThisJvm(List.of())).start();
     }
 
-    private static Server started(
+    static Server started(
             String uri, String version, String durability, List<ServerProcess> processes, Path directory) {
         Map<String, String> setting = Map.of(
                 "servers", processes.size() + " x " + version, "durability", durability + ", for all contenders");
