@@ -27,7 +27,7 @@ programs_of() {
   # gcc builds the libraries that step a server's clock and break its disk.
   provider-redis) [ -n "${LEASEHOLD_REDIS_URI:-}" ] || echo redis-server valkey-server gcc kill ;;
   provider-jdbc) echo pg_ctl pgbouncer pgpool mariadbd mysqld kill ;;
-  provider-mongodb) echo mongod openssl kill ;;
+  provider-mongodb) echo mongod kill ;;
   provider-s3) echo minio kill ;;
   provider-azure-blob) echo azurite-blob kill ;;
   provider-kubernetes) echo kube-apiserver kubectl etcd openssl kill ;;

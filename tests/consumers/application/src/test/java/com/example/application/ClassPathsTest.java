@@ -27,7 +27,6 @@ class ClassPathsTest {
 
     private static final String QUARKUS = "io.quarkus:quarkus-bom:3.33.2";
     private static final String MICRONAUT = "io.micronaut.platform:micronaut-platform:4.10.8";
-    private static final String MONGODB = "org.mongodb:mongodb-driver-bom:5.15.0";
     private static final String NETTY_41 = "io.netty:netty-bom:4.1.137.Final";
     private static final String NETTY_42 = "io.netty:netty-bom:4.2.18.Final";
 
@@ -57,9 +56,7 @@ class ClassPathsTest {
                     .with("OwnLettuce")
                     .refusing("OwnJetcd", "jetcd 0.8.7", "Vert.x 4.5", "etcd:// URI"),
             app(Project.of("quarkus-own-jetcd", "etcd", JETCD_ON_VERTX_4).under(QUARKUS), "jetcd-core-0.8.5").with("OwnJetcd"),
-            app(Project.of("micronaut", ALL).under(MONGODB, MICRONAUT), "netty-common-4.2").with("OwnLettuce", "OwnJetcd"),
-            app(Project.of("micronaut-old-mongodb", "mongodb").under(MICRONAUT), "mongodb-driver-sync-4.11")
-                    .refusing("mongodb", "do not work together", "com.mongodb"),
+            app(Project.of("micronaut", ALL).under(MICRONAUT), "netty-common-4.2", "mongodb-driver-sync-4.11").with("OwnLettuce", "OwnJetcd"),
             app(Project.of("slf4j-1", Stream.concat(Stream.of(SLF4J_1), Stream.of(ALL)).toArray(String[]::new)), "slf4j-api-1.7")
                     .with("OwnLettuce", "OwnJetcd"),
             app(Project.of("aws-first-redis", AWS, "redis"), "netty-common-4.1", "slf4j-api-1.7").with("OwnAws"),
