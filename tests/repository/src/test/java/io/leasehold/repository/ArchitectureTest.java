@@ -50,6 +50,8 @@ class ArchitectureTest {
     private static final String JDBC = "io.leasehold.jdbc";
     private static final String S3 = "io.leasehold.s3";
     private static final String KUBERNETES = "io.leasehold.kubernetes";
+    private static final String MONGODB = "io.leasehold.mongodb";
+    private static final String AZURE_BLOB = "io.leasehold.azure.blob";
     private static final String RAFT = "io.leasehold.raft";
     private static final String RAFT_PROTOCOL = "io.leasehold.raft.protocol";
     private static final String RAFT_MEMBER = "io.leasehold.raft.member";
@@ -57,7 +59,7 @@ class ArchitectureTest {
     private static final String CLI = "io.leasehold.cli";
 
     private static final List<String> PROVIDERS =
-            List.of(LOCAL, ETCD, ZOOKEEPER, DYNAMODB, REDIS, JDBC, S3, KUBERNETES, RAFT);
+            List.of(LOCAL, ETCD, ZOOKEEPER, DYNAMODB, REDIS, JDBC, S3, KUBERNETES, MONGODB, AZURE_BLOB, RAFT);
 
     /** What each package may use of ours, besides itself. */
     private static final Map<String, List<String>> ARROWS = new LinkedHashMap<>();
@@ -84,6 +86,8 @@ class ArchitectureTest {
         ARROWS.put(JDBC, List.of(ROOT, SPI, SQL, RECORD_STORE));
         ARROWS.put(S3, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, MANIFEST));
         ARROWS.put(KUBERNETES, List.of(INTERNAL, ROOT, SPI, RECORD_STORE));
+        ARROWS.put(MONGODB, List.of(ROOT, SPI, RECORD_STORE));
+        ARROWS.put(AZURE_BLOB, List.of(ROOT, SPI, RECORD_STORE, MANIFEST));
         ARROWS.put(RAFT, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
         ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE, MANIFEST));

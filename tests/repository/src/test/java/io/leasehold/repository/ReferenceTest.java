@@ -104,7 +104,10 @@ class ReferenceTest {
     void eachProviderHasTheCapabilitiesOfItsColumn() {
         ManualTable table = ManualTable.first(CAPABILITIES, "capability");
         assertThat(WriteLeaseProviderFactory.installed()).isNotEmpty().allSatisfy(factory -> {
-            String column = "`" + factory.scheme().replaceFirst("-.*", "").replace("rediss", "redis") + "`";
+            String column = "`"
+                    + factory.scheme()
+                            .replaceFirst("-(sentinel|cluster|member)", "")
+                            .replace("rediss", "redis") + "`";
             assertThat(table.head()).contains(column);
             Set<Capability> capabilities = EnumSet.copyOf(OF_THE_PROTOCOL);
             capabilities.addAll(factory.capabilities());
