@@ -17,7 +17,9 @@ interface Store extends AutoCloseable {
             "zookeeper",
             "dynamodb",
             "s3",
-            "kubernetes");
+            "kubernetes",
+            "mongodb",
+            "azure-blob");
 
     /** Starts it empty, and gives its URI. */
     String start() throws Exception;
@@ -53,6 +55,8 @@ interface Store extends AutoCloseable {
             case "dynamodb" -> new DynamoDbStore(work);
             case "s3" -> new S3Store(work);
             case "kubernetes" -> new KubernetesStore(work);
+            case "mongodb" -> new MongoStore(work);
+            case "azure-blob" -> new AzureBlobStore(work);
             default -> throw new IllegalArgumentException("there is no store " + name);
         };
     }
