@@ -9,10 +9,7 @@ module io.leasehold {
     exports io.leasehold;
     exports io.leasehold.fencing;
     exports io.leasehold.internal to
-            io.leasehold.dynamodb,
-            io.leasehold.kubernetes,
-            io.leasehold.raft,
-            io.leasehold.s3;
+            io.leasehold.raft;
     exports io.leasehold.move;
     exports io.leasehold.recipe;
     exports io.leasehold.recordstore;

@@ -3,7 +3,7 @@ package io.leasehold.dynamodb;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.internal.Causes;
+import io.leasehold.spi.Causes;
 import java.net.SocketException;
 import java.util.Map;
 import java.util.Set;

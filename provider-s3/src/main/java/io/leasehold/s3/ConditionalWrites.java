@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.Durations;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.internal.Causes;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.spi.BlockingRequests;
 import io.leasehold.recordstore.spi.Retries;
+import io.leasehold.spi.Causes;
 import io.leasehold.spi.Deadline;
 import java.io.InputStream;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.leasehold.s3;
 
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.internal.Causes;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.spi.Retries;
+import io.leasehold.spi.Causes;
 import io.leasehold.spi.Deadline;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package io.leasehold.s3;
 
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.internal.Causes;
+import io.leasehold.spi.Causes;
 import java.io.IOException;
 import java.util.Set;
 import org.apache.hc.client5.http.ConnectTimeoutException;

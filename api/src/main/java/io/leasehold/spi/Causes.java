@@ -1,4 +1,4 @@
-package io.leasehold.internal;
+package io.leasehold.spi;
 
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
