@@ -154,7 +154,7 @@
     <module.name/>
     <!-- What doclint checks in the public API. A tag that only repeats a name helps nobody, so none is required. -->
     <javadoc.doclint>all,-missing</javadoc.doclint>
-    <!-- The first tier of tests; the profiles "servers" and "chosen-tests" are the others. docs/testing.md explains the tags. -->
+    <!-- The first tier of tests; the profiles "servers", "with-servers" and "chosen-tests" are the others. docs/testing.md explains the tags. -->
     <excludedGroups>servers | slow | (tck &amp; !tck-short &amp; !tck-whole)</excludedGroups>
     <!-- Of each test, and of each method that sets up or tears down. -->
     <test.timeout>3m</test.timeout>
@@ -869,6 +869,14 @@
       <properties>
         <groups>servers</groups>
         <excludedGroups>slow | (tck &amp; !tck-short)</excludedGroups>
+      </properties>
+    </profile>
+
+    <!-- The tests of the first two tiers in one pass, as CI runs them. -->
+    <profile>
+      <id>with-servers</id>
+      <properties>
+        <excludedGroups>slow | (tck &amp; !tck-short &amp; (servers | !tck-whole))</excludedGroups>
       </properties>
     </profile>
 

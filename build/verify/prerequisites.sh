@@ -35,7 +35,7 @@ programs_of() {
     echo prometheus kill gcc
     ! is_root || echo ip iptables
     ;;
-  servers | slow | newer-jdk)
+  servers | build-with-servers | slow | newer-jdk)
     echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio azurite-blob kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
   consumers) echo etcd redis-server mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;

@@ -26,6 +26,12 @@ step_servers() {
   maven_test -Pservers
 }
 
+# Tests on servers mostly wait, so there is room for more modules than processors.
+step_build_with_servers() {
+  maven_options+=(-T1.5C)
+  maven_to_the_end -Pwith-servers verify
+}
+
 step_provider() {
   local module=provider-$1 classes='*Test' excluded=capacity status=0 variable
   variable=LEASEHOLD_$(tr '[:lower:]-' '[:upper:]_' <<<"$1")_URI
