@@ -1,5 +1,5 @@
 /** Takes leases. An application also needs a module with a provider, such as {@code io.leasehold.redis}. */
-@SuppressWarnings("module") // why: the modules that get an internal package are built later
+@SuppressWarnings("module") // why: the module that gets an internal package is built later
 module io.leasehold {
     requires static transitive org.jspecify;
     requires transitive java.sql;
@@ -14,8 +14,8 @@ module io.leasehold {
     exports io.leasehold.recipe;
     exports io.leasehold.recordstore;
     exports io.leasehold.spi;
-    exports io.leasehold.internal.sql to
-            io.leasehold.jdbc;
+    // No API. It is open to all, because the JDBC provider is in no named module if it is on the class path.
+    exports io.leasehold.internal.sql;
 
     uses io.leasehold.LeaseClient.Builder;
     uses io.leasehold.spi.WriteLeaseProviderFactory;

@@ -46,14 +46,14 @@ class ApplicationTest extends LeaseProviderTck {
         uri = server.uri();
     }
 
-    /** An application with a {@code module-info.java} takes a lease. A provider that is no module stays on the class path. */
+    /** An application with a {@code module-info.java} takes a lease. Each provider works from the class path, and a module also from the module path. */
     @Test
     @EnabledIfSystemProperty(named = "class-path", matches = ".*/plain/.*", disabledReason = "without a BOM is enough")
     void onTheModulePath() throws Exception {
         String all = Files.readString(Path.of(System.getProperty("class-path"))).strip();
         Map<Boolean, String> jars = Stream.of(all.split(File.pathSeparator))
                 .collect(Collectors.partitioningBy(
-                        jar -> PROVIDER.matches(MODULES) || Path.of(jar).getFileName().toString().matches(API),
+                        jar -> Path.of(jar).getFileName().toString().matches(API),
                         Collectors.joining(File.pathSeparator)));
         String application = directory.resolve("application").toString();
         String sources = "../src/module/java/";
@@ -61,6 +61,11 @@ class ApplicationTest extends LeaseProviderTck {
 
         assertThat(runModule(application + File.pathSeparator + jars.get(true), jars.get(false)))
                 .containsSubsequence("holds a lease of module io.leasehold", "holds a lease of module io.leasehold");
+        if (PROVIDER.matches(MODULES)) {
+            Programs.compile("-p", all, "-d", application, sources + "module-info.java", sources + "com/example/modular/Main.java");
+            assertThat(runModule(application + File.pathSeparator + all, ""))
+                    .containsSubsequence("holds a lease of module io.leasehold", "holds a lease of module io.leasehold");
+        }
         if (PROVIDER.matches("dynamodb|s3")) { // with etcd, ZooKeeper and a Raft member, Java itself refuses to start
             assertThat(runModule(application + File.pathSeparator + all, ""))
                     .contains("IllegalArgumentException", "on the class path instead of the module path");
