@@ -1,6 +1,7 @@
 package io.leasehold.mongodb;
 
 import com.mongodb.MongoCommandException;
+import com.mongodb.MongoServerException;
 import com.mongodb.ReadConcern;
 import com.mongodb.ServerAddress;
 import com.mongodb.client.MongoCursor;
@@ -31,6 +32,10 @@ final class ChangeStream implements AutoCloseable {
 
     private static final Duration SILENCE = Duration.ofSeconds(10);
     private static final Duration LINGER = Duration.ofSeconds(2);
+    private static final Duration PAUSE_WHILE_WITHDRAWN = Duration.ofSeconds(5);
+
+    /** A step-down explains one or two. */
+    private static final int TOLERATED_REFUSALS = 2;
 
     private final Commands commands;
     private final ProviderContext context;
@@ -38,6 +43,10 @@ final class ChangeStream implements AutoCloseable {
     private Deadline linger = new Deadline(LINGER, LeaseClock.system());
     private boolean isRunning;
     private boolean isClosed;
+
+    // Only the stream's thread uses these.
+    private int refusalsInARow;
+    private boolean isWithdrawn;
 
     ChangeStream(Commands commands, ProviderContext context) {
         this.commands = commands;
@@ -90,10 +99,26 @@ final class ChangeStream implements AutoCloseable {
             } catch (RuntimeException e) {
                 LOG.debug("the change stream of {} has ended", commands.namespace(), e);
                 if (MongoErrors.isDenied(e)) {
-                    context.withdrawn(Capability.PUSH_WATCH, reason(e));
+                    withdraw(reason(e));
+                } else if (e instanceof MongoServerException && ++refusalsInARow > TOLERATED_REFUSALS) {
+                    withdraw("the change stream keeps failing: " + MongoErrors.reason(e));
                 }
             }
         } while (pauseOrEnd(backoff));
+    }
+
+    private void withdraw(String reason) {
+        isWithdrawn = true;
+        context.withdrawn(Capability.PUSH_WATCH, reason);
+        listeners.allMayHaveChanged(); // so that waiters begin to poll
+    }
+
+    private void restore() {
+        refusalsInARow = 0;
+        if (isWithdrawn) {
+            isWithdrawn = false;
+            context.restored(Capability.PUSH_WATCH);
+        }
     }
 
     /** A new stream does not resume the last one. Every waiter reads its key instead. */
@@ -105,11 +130,11 @@ final class ChangeStream implements AutoCloseable {
                 .maxAwaitTime(AWAIT.toMillis(), TimeUnit.MILLISECONDS)
                 .withDocumentClass(Document.class)
                 .cursor()) {
-            context.restored(Capability.PUSH_WATCH);
             listeners.allMayHaveChanged();
             while (isNeeded() && stream.getServerCursor() != null && isPrimary(stream.getServerAddress())) {
                 Optional.ofNullable(stream.tryNext()).ifPresent(this::notifyOf);
                 backoff.reset();
+                restore(); // not at the opening: a stream may open and then fail each time
             }
         }
     }
@@ -131,13 +156,14 @@ final class ChangeStream implements AutoCloseable {
         }
     }
 
+    /** Waiters that poll watch nothing, so nobody else would find out that streams work again. */
     private synchronized boolean isNeeded() {
-        return !isClosed && !(listeners.keys().isEmpty() && linger.isOver());
+        return !isClosed && (isWithdrawn || !listeners.keys().isEmpty() || !linger.isOver());
     }
 
     /** Returns whether the thread goes on. The lock keeps a new watch from counting on a thread that is about to end. */
     private synchronized boolean pauseOrEnd(Backoff backoff) {
-        Deadline pause = new Deadline(backoff.next(), LeaseClock.system());
+        Deadline pause = new Deadline(isWithdrawn ? PAUSE_WHILE_WITHDRAWN : backoff.next(), LeaseClock.system());
         try {
             while (isNeeded() && !pause.isOver()) {
                 TimeUnit.NANOSECONDS.timedWait(this, pause.left().toNanos());

@@ -12,10 +12,13 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandStartedEvent;
+import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.UnsafeBackendException;
@@ -31,6 +34,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.bson.BsonDocument;
@@ -115,10 +119,14 @@ class MongoProviderTest {
     }
 
     private void failOnce(String command, String how) {
+        fail("{times: 1}", command, how);
+    }
+
+    private void fail(String mode, String command, String how) {
         server.run(
                 0,
-                "{configureFailPoint: 'failCommand', mode: {times: 1}, data: {failCommands: ['%s'], appName: '%s', %s}}"
-                        .formatted(command, name, how));
+                "{configureFailPoint: 'failCommand', mode: %s, data: {failCommands: ['%s'], appName: '%s', %s}}"
+                        .formatted(mode, command, name, how));
     }
 
     private void administer(String command) {
@@ -273,6 +281,25 @@ class MongoProviderTest {
         await("the end of the stream in a client that stays open")
                 .atMost(TIMEOUT)
                 .until(() -> !sent("killCursors").isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"aggregate, 13, needs the right", "getMore, 280, keeps failing"})
+    void waitersPollUntilTheStreamWorksAgain(String command, int code, String reason) throws Exception {
+        try (LeaseClient holder = leases();
+                LeaseClient waiter = leases()) {
+            Lease held = holder.tryAcquire("key").orElseThrow();
+            fail("'alwaysOn'", command, "errorCode: " + code);
+            CompletableFuture<Lease> next = waiter.acquireAsync(LeaseSpec.of("key"), TIMEOUT);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(waiter.traits().withdrawn().get(Capability.PUSH_WATCH))
+                            .contains(reason, "failCommand"));
+            held.release();
+            assertThat(next.get().token()).isGreaterThan(held.token());
+
+            server.run(0, "{configureFailPoint: 'failCommand', mode: 'off'}");
+            await().atMost(TIMEOUT).until(() -> waiter.traits().capabilities().contains(Capability.PUSH_WATCH));
+        }
     }
 
     @Test
