@@ -13,16 +13,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
 
 /** Gets the tokens of a managed or a workload identity. While a token is valid, no request waits for the next one. */
 final class IdentityTokens implements TokenCredential {
 
+    private static final Logger LOG = LoggerFactory.getLogger(IdentityTokens.class);
     private static final String SCOPE = "https://storage.azure.com/.default";
 
     private final TokenCredential issuer;
     private final Executor threads;
     private volatile @Nullable AccessToken latest;
+    private volatile boolean hasWarned;
     private @Nullable CompletableFuture<AccessToken> renewal;
 
     IdentityTokens(TokenCredential issuer, Executor threads) {
@@ -83,8 +87,27 @@ final class IdentityTokens implements TokenCredential {
     }
 
     private AccessToken fetch(TokenRequestContext request) {
-        AccessToken token = issuer.getTokenSync(request);
-        latest = token;
-        return token;
+        try {
+            AccessToken token = issuer.getTokenSync(request);
+            latest = token;
+            hasWarned = false;
+            return token;
+        } catch (RuntimeException e) {
+            warnOnce(e);
+            throw e;
+        }
+    }
+
+    /** While the old token serves, no caller sees the error. */
+    private void warnOnce(RuntimeException error) {
+        AccessToken old = latest;
+        if (old != null && !hasWarned) {
+            hasWarned = true;
+            LOG.warn(
+                    "{}. Unless a later try succeeds, requests to Azure fail from {} on",
+                    RequestException.unanswered("renew the token of the identity", error)
+                            .getMessage(),
+                    old.getExpiresAt());
+        }
     }
 }
