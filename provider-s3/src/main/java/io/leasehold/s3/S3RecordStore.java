@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Future;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -160,21 +160,9 @@ final class S3RecordStore implements RecordStore {
     public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
         requireForgetting();
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
-        List<Future<Boolean>> answers = new ArrayList<>();
-        try {
-            for (Map.Entry<String, Version> record : expected.entrySet()) {
-                if (answers.size() >= DELETIONS_AT_A_TIME) {
-                    BlockingRequests.await(answers.get(answers.size() - DELETIONS_AT_A_TIME), deadline.left());
-                }
-                answers.add(
-                        requests.start(() -> remove(names.of(record.getKey()), record.getValue(), deadline.left())));
-            }
-            for (Future<Boolean> answer : answers) {
-                BlockingRequests.await(answer, deadline.left());
-            }
-        } finally {
-            answers.forEach(answer -> answer.cancel(true));
-        }
+        List<Callable<Boolean>> all = new ArrayList<>();
+        expected.forEach((key, version) -> all.add(() -> remove(names.of(key), version, deadline.left())));
+        requests.sendAll(all, DELETIONS_AT_A_TIME, deadline);
     }
 
     private void requireForgetting() {

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Future;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -81,20 +81,9 @@ final class AzureBlobRecordStore implements RecordStore {
     @Override
     public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
-        List<Future<Boolean>> answers = new ArrayList<>();
-        try {
-            for (Map.Entry<String, Version> record : expected.entrySet()) {
-                if (answers.size() >= DELETIONS_AT_A_TIME) {
-                    BlockingRequests.await(answers.get(answers.size() - DELETIONS_AT_A_TIME), deadline.left());
-                }
-                answers.add(deletions.start(() -> delete(record.getKey(), record.getValue(), deadline.left())));
-            }
-            for (Future<Boolean> answer : answers) {
-                BlockingRequests.await(answer, deadline.left());
-            }
-        } finally {
-            answers.forEach(answer -> answer.cancel(true));
-        }
+        List<Callable<Boolean>> all = new ArrayList<>();
+        expected.forEach((key, version) -> all.add(() -> delete(key, version, deadline.left())));
+        deletions.sendAll(all, DELETIONS_AT_A_TIME, deadline);
     }
 
     @Override

@@ -1,27 +1,19 @@
 package io.leasehold.azure.blob;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.Causes;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
-import java.net.NoRouteToHostException;
-import java.net.UnknownHostException;
-import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /** A request has failed. If it is a write, it may have been applied. Neither the message nor a cause has a shared access signature. */
 final class RequestException extends RuntimeException {
 
     private static final Pattern SIGNATURE = Pattern.compile("(?i)(sig(?:=|%3D))[^&\\s]+");
-
-    /** Causes may form a circle. */
-    private static final int DEEPEST_CAUSE = 32;
 
     private final Kind kind;
 
@@ -44,21 +36,19 @@ final class RequestException extends RuntimeException {
         error.printStackTrace(new PrintWriter(trace));
         boolean quotesSignature = SIGNATURE.matcher(trace.toString()).find();
         // the SDK's own words on a failed login do not say why it failed
-        Throwable root = causes(error).reduce(error, (outer, inner) -> inner);
+        Throwable root = Causes.of(error).reduce(error, (outer, inner) -> inner);
         String shown = error instanceof UncheckedIOException ? String.valueOf(error.getCause()) : root.toString();
         String reason = SIGNATURE.matcher(shown).replaceAll("$1***");
         return new RequestException(kindOf(error), "cannot " + what + ": " + reason, quotesSignature ? null : error);
     }
 
     private static Kind kindOf(Throwable error) {
-        if (causes(error)
-                .anyMatch(cause -> cause instanceof ConnectException || cause instanceof NoRouteToHostException)) {
+        if (Causes.isServerDown(error)) {
             return Kind.SERVER_DOWN;
-        } else if (causes(error)
-                .anyMatch(cause -> cause instanceof UnknownHostException || cause instanceof SSLHandshakeException)) {
+        } else if (Causes.isUnreachable(error)) {
             return Kind.LASTING;
         }
-        return causes(error).anyMatch(cause -> cause instanceof IOException || cause instanceof TimeoutException)
+        return Causes.include(error, IOException.class) || Causes.include(error, TimeoutException.class)
                 ? Kind.PASSING
                 : Kind.LASTING;
     }
@@ -69,11 +59,7 @@ final class RequestException extends RuntimeException {
     }
 
     static boolean is(Kind kind, Exception error) {
-        return causes(error).anyMatch(cause -> cause instanceof RequestException failed && failed.kind == kind);
-    }
-
-    private static Stream<Throwable> causes(Throwable error) {
-        return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(DEEPEST_CAUSE);
+        return Causes.of(error).anyMatch(cause -> cause instanceof RequestException failed && failed.kind == kind);
     }
 
     /** For a request that surely changed nothing. */

@@ -2,7 +2,11 @@ package io.leasehold.recordstore.spi;
 
 import io.leasehold.Durations;
 import io.leasehold.spi.DaemonThreads;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -38,6 +42,33 @@ public final class BlockingRequests implements AutoCloseable {
      */
     public <A> A send(Duration timeout, Callable<A> request) throws Exception {
         return await(start(request), timeout);
+    }
+
+    /**
+     * Sends requests a few at a time, and blocks until all are answered. It gives up the rest when it finds that one has failed.
+     *
+     * @param atATime how many may be under way; at least 1
+     * @param deadline for all of them
+     * @throws Exception as {@link #send}
+     */
+    public void sendAll(List<? extends Callable<?>> requests, int atATime, Deadline deadline) throws Exception {
+        if (atATime < 1) {
+            throw new IllegalArgumentException("atATime must be at least 1, but is " + atATime);
+        }
+        Queue<Future<?>> underWay = new ArrayDeque<>();
+        try {
+            for (Callable<?> request : requests) {
+                if (underWay.size() == atATime) {
+                    await(underWay.remove(), deadline.left());
+                }
+                underWay.add(start(request));
+            }
+            while (!underWay.isEmpty()) {
+                await(underWay.remove(), deadline.left());
+            }
+        } finally {
+            underWay.forEach(answer -> answer.cancel(true));
+        }
     }
 
     /**
