@@ -19,7 +19,6 @@ run_steps() {
     echo "verify: $step"
     started=$SECONDS
     forget_step "$step"
-    rm -f "$logs/$step.failures"
     # Not in a condition: there, bash would ignore set -e for the whole step.
     set +e
     (
@@ -33,7 +32,7 @@ run_steps() {
   done
 
   for step in ${failed[@]+"${failed[@]}"}; do
-    failures_of "$step" | tee "$logs/$step.failures"
+    failures_of "$step"
   done
   printf '\n%s' "$table"
   echo "tests: $(count_tests "${files[@]}")"
