@@ -1,8 +1,10 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.Internal;
 import java.util.regex.Pattern;
 
 /** Keeps queries for PostgreSQL away from the standbys to which Pgpool-II sends plain ones. A standby may lag, and it has its own start time. */
+@Internal
 public final class Pgpool {
 
     /**

@@ -1,6 +1,7 @@
 package io.leasehold.internal.sql;
 
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.Internal;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Refuses databases that speak the protocol of PostgreSQL or MySQL, but lack the locks, isolation or keys on which leases and gates depend. */
+@Internal
 public final class UnsafeDatabases {
 
     private static final String NO_SHARED_LOCKS = "does not lock a row that is read with a shared lock";

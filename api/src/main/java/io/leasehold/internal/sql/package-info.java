@@ -1,4 +1,4 @@
-/** What the JDBC gate and the JDBC provider both know about SQL servers. It is no API, and can change in any release. */
+/** What the JDBC gate and the JDBC provider both know about SQL servers. Applications have no use for it. */
 @NullMarked
 package io.leasehold.internal.sql;
 
