@@ -127,10 +127,10 @@ final class Connections implements AutoCloseable {
         return socket;
     }
 
-    /** Keeps the connection for that long, or closes it if that is zero. */
+    /** Keeps the connection for that long, or closes it if that is not positive. */
     void giveBack(Connection connection, Duration maxIdle) {
         Deque<Idle> others = idleAt(connection.origin());
-        if (!maxIdle.isZero()) {
+        if (maxIdle.compareTo(Duration.ZERO) > 0) {
             others.addFirst(new Idle(connection, LeaseClock.system().nanoTime(), maxIdle));
         } else {
             discard(connection.socket());

@@ -6,6 +6,7 @@ import com.azure.core.http.HttpHeaders;
 import com.azure.core.http.HttpRequest;
 import com.azure.core.http.HttpResponse;
 import com.azure.core.util.Context;
+import io.leasehold.LeaseClock;
 import io.leasehold.manifest.ManifestStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -74,6 +75,7 @@ final class SocketTransport implements HttpClient, AutoCloseable {
     private HttpResponse exchange(HttpRequest request, Connections.Connection connection)
             throws IOException, HttpException {
         Duration maxIdle = Duration.ZERO;
+        long startNanos = LeaseClock.system().nanoTime();
         try {
             ClassicHttpRequest sent = translate(request);
             HttpCoreContext context = HttpCoreContext.create();
@@ -88,7 +90,8 @@ final class SocketTransport implements HttpClient, AutoCloseable {
                 throw new IllegalStateException("the answer has more than " + MAX_BODY_BYTES + " bytes");
             }
             if (http.keepAlive(sent, received, connection.http(), context)) {
-                maxIdle = maxIdle(headers);
+                // The server also counts the way of this answer and that of the next request as idle time.
+                maxIdle = maxIdle(headers).minusNanos(LeaseClock.system().nanoTime() - startNanos);
             }
             return new WholeResponse(request, received.getCode(), headers, body);
         } finally {
