@@ -10,6 +10,7 @@ import io.leasehold.servers.AzuriteLauncher;
 import io.leasehold.servers.MongoLauncher;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.spring.Leased;
+import io.leasehold.tck.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.mongo.MongoAutoConfiguration;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 
@@ -66,6 +68,35 @@ class MongoAndAzureTest {
     void azureBlobStorage() {
         try (RunningServer server = new AzuriteLauncher(directory, "locks").start()) {
             assertKeepsOthersOut(application.withPropertyValues("leasehold.uri=" + server.uri()), server.uri());
+        }
+    }
+
+    @Test
+    void bothTrustAnSslBundle() {
+        Certificates certificates = Certificates.in(directory.resolve("tls"));
+        Path authority = certificates.authority();
+        String own = certificates.issue("server").toString();
+        ApplicationContextRunner withBundle = application
+                .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class))
+                .withPropertyValues(
+                        "leasehold.ssl.bundle=store",
+                        "spring.ssl.bundle.pem.store.truststore.certificate=file:" + authority);
+        try (RunningServer mongo = new MongoLauncher(directory.resolve("mongo"))
+                        .options(
+                                "--tlsMode=requireTLS",
+                                "--tlsCertificateKeyFile=" + own,
+                                "--tlsCAFile=" + authority,
+                                "--tlsAllowConnectionsWithoutCertificates")
+                        .start();
+                RunningServer azurite = new AzuriteLauncher(directory.resolve("azurite"), "locks")
+                        .options("--cert", own, "--key", own)
+                        .start()) {
+            assertKeepsOthersOut(
+                    withBundle.withPropertyValues("leasehold.uri=" + mongo.uri()),
+                    mongo.uri() + "?tls-ca=" + authority);
+            assertKeepsOthersOut(
+                    withBundle.withPropertyValues("leasehold.uri=" + azurite.uri()),
+                    azurite.uri() + "&tls-ca=" + authority);
         }
     }
 
