@@ -110,6 +110,10 @@ class MongoClusterTest {
                 LeaseClient waiter = LeaseClient.open(set.uri())) {
             Lease held = holder.acquire(spec, TIMEOUT);
             CompletableFuture<Lease> next = waiter.acquireAsync(spec, Duration.ofMinutes(3));
+            // The worst moment is just before a heartbeat, when the least of the lease is left.
+            await().during(spec.ttl().dividedBy(5).minusSeconds(2))
+                    .atMost(TIMEOUT)
+                    .until(held::isHeld);
             set.network.isolate(set.primary());
             await().during(spec.ttl()).atMost(spec.ttl().plus(TIMEOUT)).until(() -> held.isHeld() && !next.isDone());
             held.release();
