@@ -7,11 +7,16 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseSpec;
+import io.leasehold.servers.AzuriteLauncher;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.FaultProxy.Direction;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,14 +44,17 @@ class SlowStoreTest {
         try (Server redis = Server.redis();
                 Server etcd = Server.etcd(1);
                 Server zooKeeper = Server.zooKeeper();
-                Server postgresql = Server.postgresql()) {
+                Server postgresql = Server.postgresql();
+                Server mongo = MongoReplicaSet.start(1);
+                Server azurite = azurite()) {
             try {
-                for (Server server : List.of(redis, etcd, zooKeeper, postgresql)) {
+                for (Server server : List.of(redis, etcd, zooKeeper, postgresql, azurite)) {
                     for (Fault fault : Fault.values()) {
-                        holders.add(new Holder(server, fault, 1));
-                        holders.add(new Holder(server, fault, 100));
+                        holders.add(new Holder(server, fault, 1, ROUND_TRIP));
+                        holders.add(new Holder(server, fault, 100, ROUND_TRIP));
                     }
                 }
+                holdWithinMongoDbsLimits(mongo, holders);
                 await().atMost(TTL).until(() -> holders.stream().allMatch(holder -> holder.hasHeartbeats(2)));
                 holders.forEach(Holder::suffer);
                 await().atMost(TTL.multipliedBy(3))
@@ -58,10 +66,34 @@ class SlowStoreTest {
         }
     }
 
+    /** Its README names them: round trips above 10 s need an option, and a new connection needs a round trip of its own. */
+    private static void holdWithinMongoDbsLimits(Server plain, List<Holder> holders) throws InterruptedException {
+        Server patient = new Server(
+                plain.uri() + "?collection=patient&connectTimeoutMS=" + TTL.toMillis(),
+                plain.setting(),
+                plain.processes(),
+                plain.directory());
+        holders.add(new Holder(patient, Fault.LATE_ANSWERS, 1, ROUND_TRIP));
+        // Seven are the most that share no heartbeat.
+        holders.add(new Holder(patient, Fault.LATE_ANSWERS, 7, TTL.dividedBy(4)));
+        holders.add(new Holder(patient, Fault.LATE_ANSWERS, 100, TTL.dividedBy(4)));
+        for (Fault fault : Fault.values()) {
+            holders.add(new Holder(plain, fault, 1, Duration.ofSeconds(9)));
+            holders.add(new Holder(plain, fault, 100, Duration.ofSeconds(9)));
+        }
+    }
+
+    private static Server azurite() throws IOException {
+        Path directory = Server.newDirectory();
+        RunningServer server = Server.start(new AzuriteLauncher(directory, "slow"));
+        return new Server(server.uri(), Map.of(), List.of(server.process()), directory);
+    }
+
     /** A client behind a proxy of its own. */
     private static final class Holder implements AutoCloseable {
         private final String name;
         private final Fault fault;
+        private final Duration roundTrip;
         private final FaultProxy proxy;
         private final LeaseClient client;
         private final List<Lease> leases = new ArrayList<>();
@@ -70,9 +102,10 @@ class SlowStoreTest {
         /** Only heartbeats that took so long are counted, so a fault that misses its client fails the test. */
         private volatile Duration countsFrom = Duration.ZERO;
 
-        Holder(Server server, Fault fault, int count) throws InterruptedException {
+        Holder(Server server, Fault fault, int count, Duration roundTrip) throws InterruptedException {
             this.name = server.uri() + ", " + fault + ", " + count + " leases";
             this.fault = fault;
+            this.roundTrip = roundTrip;
             this.proxy = FaultProxy.to(server.address());
             this.client = LeaseClient.builder()
                     .uri(server.uriAt(proxy.address()))
@@ -91,10 +124,10 @@ class SlowStoreTest {
 
         void suffer() {
             if (fault == Fault.LATE_ANSWERS) {
-                Duration oneWay = ROUND_TRIP.dividedBy(2);
+                Duration oneWay = roundTrip.dividedBy(2);
                 proxy.delay(Direction.TO_SERVER, oneWay, oneWay);
                 proxy.delay(Direction.TO_CLIENT, oneWay, oneWay);
-                countsFrom = ROUND_TRIP;
+                countsFrom = roundTrip;
             } else {
                 for (int i = 0; i < Math.min(2, proxy.openConnections()); i++) {
                     proxy.hold(Direction.TO_SERVER, message -> true);

@@ -36,6 +36,9 @@ final class MongoUri {
     /** The change stream keeps one connection, and must not starve the heartbeats. */
     private static final int SMALLEST_POOL = 4;
 
+    /** When the network turns slow, each heartbeat needs a connection of its own. The driver would open only two at a time. */
+    private static final int MAX_CONNECTING = 100;
+
     private final ProviderSettings settings;
     private final Map<String, String> options = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
@@ -85,6 +88,7 @@ final class MongoUri {
         Integer pool = parsed.getMaxConnectionPoolSize();
         MongoClientSettings.Builder client = MongoClientSettings.builder()
                 .applicationName("leasehold")
+                .applyToConnectionPoolSettings(connections -> connections.maxConnecting(MAX_CONNECTING))
                 .applyConnectionString(parsed)
                 .applyToSslSettings(tls::applyTo)
                 .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(1, TimeUnit.DAYS))
