@@ -46,9 +46,11 @@ class SlowStoreTest {
                 Server zooKeeper = Server.zooKeeper();
                 Server postgresql = Server.postgresql();
                 Server mongo = MongoReplicaSet.start(1);
+                Server dynamoDb = Server.dynamoDb();
+                Server s3 = Server.s3(); // after DynamoDB Local, which accepts its credentials too
                 Server azurite = azurite()) {
             try {
-                for (Server server : List.of(redis, etcd, zooKeeper, postgresql, azurite)) {
+                for (Server server : List.of(redis, etcd, zooKeeper, postgresql, dynamoDb, s3, azurite)) {
                     for (Fault fault : Fault.values()) {
                         holders.add(new Holder(server, fault, 1, ROUND_TRIP));
                         holders.add(new Holder(server, fault, 100, ROUND_TRIP));
@@ -66,7 +68,7 @@ class SlowStoreTest {
         }
     }
 
-    /** Its README names them: round trips above 10 s need an option, and a new connection needs a round trip of its own. */
+    /** Its README names them: round trips above 10 s need an option, and several leases need time for new connections. */
     private static void holdWithinMongoDbsLimits(Server plain, List<Holder> holders) throws InterruptedException {
         Server patient = new Server(
                 plain.uri() + "?collection=patient&connectTimeoutMS=" + TTL.toMillis(),
@@ -74,12 +76,10 @@ class SlowStoreTest {
                 plain.processes(),
                 plain.directory());
         holders.add(new Holder(patient, Fault.LATE_ANSWERS, 1, ROUND_TRIP));
-        // Seven are the most that share no heartbeat.
-        holders.add(new Holder(patient, Fault.LATE_ANSWERS, 7, TTL.dividedBy(4)));
-        holders.add(new Holder(patient, Fault.LATE_ANSWERS, 100, TTL.dividedBy(4)));
         for (Fault fault : Fault.values()) {
             holders.add(new Holder(plain, fault, 1, Duration.ofSeconds(9)));
-            holders.add(new Holder(plain, fault, 100, Duration.ofSeconds(9)));
+            holders.add(new Holder(plain, fault, 7, TTL.dividedBy(15))); // the most that share no heartbeat
+            holders.add(new Holder(plain, fault, 100, TTL.dividedBy(15)));
         }
     }
 

@@ -47,6 +47,13 @@ class MongoUriTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"'', 100", "?maxConnecting=3, 3"})
+    void connectionsOpenAllAtOnceUnlessTheUserLimitsThat(String query, int most) {
+        MongoClientSettings client = uri("mongodb://h1/shop" + query).clientSettings();
+        assertThat(client.getConnectionPoolSettings().getMaxConnecting()).isEqualTo(most);
+    }
+
+    @ParameterizedTest
     @CsvSource({"'', leasehold", "/, leasehold", "/admin, leasehold", "/shop, shop", "/shop?database=locks, locks"})
     void theDatabaseHasADefault(String end, String database) {
         assertThat(uri("mongodb://h1" + end).database()).isEqualTo(database);
