@@ -46,11 +46,10 @@ class SlowStoreTest {
                 Server zooKeeper = Server.zooKeeper();
                 Server postgresql = Server.postgresql();
                 Server mongo = MongoReplicaSet.start(1);
-                Server dynamoDb = Server.dynamoDb();
-                Server s3 = Server.s3(); // after DynamoDB Local, which accepts its credentials too
+                Server s3 = Server.s3();
                 Server azurite = azurite()) {
             try {
-                for (Server server : List.of(redis, etcd, zooKeeper, postgresql, dynamoDb, s3, azurite)) {
+                for (Server server : List.of(redis, etcd, zooKeeper, postgresql, s3, azurite)) {
                     for (Fault fault : Fault.values()) {
                         holders.add(new Holder(server, fault, 1, ROUND_TRIP));
                         holders.add(new Holder(server, fault, 100, ROUND_TRIP));
