@@ -82,14 +82,24 @@ class Baseline {
                             uri,
                             saved.resolve(Sample.EXPORT).toString())
                     .requireSuccess();
+            if (ManifestScenario.STORES.contains(name)) {
+                play(release, "manifest", uri, saved);
+            }
             store.save(saved);
         }
         if (name.equals("file")) { // these do not depend on the store
             keepHistory(release, saved);
+            play(release, "moves", "file:", saved);
+            Zip.save(saved.resolve(MoveScenario.DIRECTORY), saved.resolve(Sample.MOVES));
             Zip.save(saved.resolve(GateScenario.LARGE), saved.resolve(Sample.LARGE_GATE));
         }
-        for (String scratch :
-                List.of("history", GateScenario.LARGE, GateScenario.PLAIN + ".lock", GateScenario.PRUNED + ".lock")) {
+        for (String scratch : List.of(
+                "history",
+                MoveScenario.DIRECTORY,
+                ManifestScenario.NAME + ".drafts",
+                GateScenario.LARGE,
+                GateScenario.PLAIN + ".lock",
+                GateScenario.PRUNED + ".lock")) {
             FileSystemUtils.deleteRecursively(saved.resolve(scratch));
         }
     }

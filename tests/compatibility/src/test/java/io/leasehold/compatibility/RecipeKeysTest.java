@@ -50,15 +50,16 @@ class RecipeKeysTest {
             facts.add(key);
             record.attributes().forEach((name, value) -> {
                 if (!name.equals(LeaseSpec.MINIMUM_HOLD)) { // a slow run has outlasted it
-                    facts.add(key + ": " + name + "=" + withoutRandomParts(name, value));
+                    facts.add(key + ": " + name + "=" + withoutRandomParts(record, name, value));
                 }
             });
         }
         return facts;
     }
 
-    private static String withoutRandomParts(String attribute, String value) {
+    private static String withoutRandomParts(LeaseRecord record, String attribute, String value) {
         return switch (attribute) {
+            case "leasehold.closed" -> value.replace(Long.toString(record.term()), "ITS TERM");
             case "leasehold.instance" -> "ID";
             case "leasehold.workers" -> value.replaceFirst("-[0-9a-f]+$", "-SUM");
             default -> value;

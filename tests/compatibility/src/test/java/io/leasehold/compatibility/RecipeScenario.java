@@ -2,6 +2,7 @@ package io.leasehold.compatibility;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.LeaderElection;
 import io.leasehold.recipe.LeaseGroup;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import org.awaitility.Awaitility;
 
 /** Uses each recipe and each integration, and holds their leases until it is closed. {@link Recipes} has what that means to a later client. */
 final class RecipeScenario implements AutoCloseable {
@@ -38,6 +40,7 @@ final class RecipeScenario implements AutoCloseable {
 
     static final int PARTITIONS = 2;
     static final int PERMITS = 2;
+    static final int NEW_PERMITS = 3;
 
     private final LeaseClient client;
     private final Duration ttl;
@@ -53,6 +56,7 @@ final class RecipeScenario implements AutoCloseable {
     }
 
     void play() throws InterruptedException {
+        closeSeats();
         lead();
         ownPartitions();
         LeaseGroup group = LeaseGroup.of(client, held("members"));
@@ -62,6 +66,10 @@ final class RecipeScenario implements AutoCloseable {
         Permits permits = Permits.of(client, held("exports"), PERMITS);
         for (int i = 0; i < PERMITS; i++) {
             closers.add(permits.acquire(Scenario.TIMEOUT)::close);
+        }
+        Permits changing = Permits.of(client, held("changing"), NEW_PERMITS).changingFrom(PERMITS);
+        for (int i = 0; i < NEW_PERMITS; i++) {
+            closers.add(changing.acquire(Scenario.TIMEOUT)::close);
         }
         closers.add(ReadWriteLeases.of(client, held("read")).acquireRead(Scenario.TIMEOUT)::close);
         closers.add(ReadWriteLeases.of(client, held("written")).acquireWrite(Scenario.TIMEOUT)::close);
@@ -77,6 +85,23 @@ final class RecipeScenario implements AutoCloseable {
 
     private LeaseSpec held(String name) {
         return spec(name).ttl(ttl);
+    }
+
+    /** A burst opens a second block of seats. A ttl later, whoever reads the members closes it. */
+    private void closeSeats() throws InterruptedException {
+        LeaseGroup group = LeaseGroup.of(client, spec("shrunk").ttl(Scenario.TTL));
+        List<Lease> burst = new ArrayList<>();
+        for (int i = 0; i < MEMBERS; i++) {
+            burst.add(group.join(Map.of()));
+        }
+        burst.forEach(Lease::close);
+        Awaitility.await().atMost(Scenario.TIMEOUT).until(() -> group.members().isEmpty() && hasClosedSeats());
+    }
+
+    private boolean hasClosedSeats() throws InterruptedException {
+        List<LeaseRecord> records = client.admin().list(PREFIX + "shrunk/", Scenario.TIMEOUT);
+        return records.stream().noneMatch(LeaseRecord::namesLease)
+                && records.stream().anyMatch(record -> record.attributes().containsKey("leasehold.closed"));
     }
 
     private void lead() throws InterruptedException {

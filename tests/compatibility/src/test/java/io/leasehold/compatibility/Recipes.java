@@ -6,6 +6,7 @@ import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
@@ -24,6 +25,7 @@ import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -45,7 +47,7 @@ final class Recipes {
     }
 
     /** Changes nothing in the store. */
-    static void requireRespected(LeaseClient store) throws InterruptedException {
+    static void requireRespected(Sample sample, LeaseClient store) throws InterruptedException {
         List<LeaseRecord> records = store.admin().list(PREFIX, Sample.TIMEOUT);
         // the last grant of the scenario; at an earlier time, ShedLock would take its hold for dead and wait
         Instant then = store.inspect(PREFIX + "shedlock").orElseThrow().acquiredAt();
@@ -63,6 +65,15 @@ final class Recipes {
         LeaseRecord permit = store.inspect(PREFIX + "exports/~permits/permit-0").orElseThrow();
         try (LeaseClient client = inMemory(records, permit.expiresAt().minus(permit.ttl()))) {
             new Recipes(client, records).permitCountsMustAgree();
+        }
+        if (sample.isOfThirdReleaseOrLater()) {
+            LeaseRecord changing =
+                    store.inspect(PREFIX + "changing/~permits/permit-0").orElseThrow();
+            try (LeaseClient client = inMemory(records, changing.expiresAt().minus(changing.ttl()))) {
+                Recipes recipes = new Recipes(client, records);
+                recipes.bothCountsOfChangingPermitsAreAccepted();
+                recipes.closedSeatsAreSkippedUntilTheyOpenAgain();
+            }
         }
     }
 
@@ -111,6 +122,31 @@ final class Recipes {
         assertThatThrownBy(() -> Permits.of(client, spec("exports"), RecipeScenario.PERMITS + 1)
                         .tryAcquire())
                 .isInstanceOf(CountMismatchException.class);
+    }
+
+    private void bothCountsOfChangingPermitsAreAccepted() {
+        for (int count : List.of(RecipeScenario.PERMITS, RecipeScenario.NEW_PERMITS)) {
+            requireRefused(() -> Permits.of(client, spec("changing"), count).acquire(ZERO));
+        }
+        assertThatThrownBy(() -> Permits.of(client, spec("changing"), RecipeScenario.NEW_PERMITS + 1)
+                        .tryAcquire())
+                .isInstanceOf(CountMismatchException.class);
+    }
+
+    private void closedSeatsAreSkippedUntilTheyOpenAgain() throws InterruptedException {
+        LeaseGroup group = LeaseGroup.of(client, spec("shrunk"));
+        // a plain lease does not open the block, so only somebody who reads closed seats finds it
+        try (Lease hidden = client.acquire(spec("shrunk/~group/seat-7"), ZERO)) {
+            assertThat(group.members()).isEmpty();
+            List<Lease> members = new ArrayList<>(List.of(hidden));
+            for (int i = 0; i < RecipeScenario.MEMBERS; i++) {
+                members.add(group.join(Map.of()));
+            }
+            assertThat(LeaseGroup.of(client, spec("shrunk")).members())
+                    .map(LeaseRecord::key)
+                    .containsExactlyInAnyOrderElementsOf(
+                            members.stream().map(Lease::key).toList());
+        }
     }
 
     private void partitionCountsMustAgree() {

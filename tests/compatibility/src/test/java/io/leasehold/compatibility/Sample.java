@@ -31,12 +31,14 @@ record Sample(String commit, String store) {
     static final String HISTORY = "history.jsonl";
     static final String REPORT = "check.json";
     static final String LARGE_GATE = GateScenario.LARGE + ".zip";
+    static final String MOVES = MoveScenario.DIRECTORY + ".zip";
     static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private static final Path DATA = Path.of("src/test/resources/data").toAbsolutePath();
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private static final Set<String> EARLY = Set.of("67697c39", "1a1d4582", "1b8e75a0");
+    private static final Set<String> OF_SECOND_SCENARIO = Set.of("d1fec402", "def7767d");
 
     static List<Sample> all() throws IOException {
         try (Stream<Path> directories = Files.walk(DATA, 2)) {
@@ -53,6 +55,15 @@ record Sample(String commit, String store) {
     /** Whether it was written before the scenario had a lowest term, recipes and pruned gates. */
     boolean isEarly() {
         return EARLY.contains(commit);
+    }
+
+    /** Whether the scenario had manifests, moves, closed seats and permits whose number changes. */
+    boolean isOfThirdReleaseOrLater() {
+        return !isEarly() && !OF_SECOND_SCENARIO.contains(commit);
+    }
+
+    boolean hasManifest() {
+        return isOfThirdReleaseOrLater() && ManifestScenario.STORES.contains(store);
     }
 
     /** MinIO ignores the condition of a deletion, so no key is forgotten there. */

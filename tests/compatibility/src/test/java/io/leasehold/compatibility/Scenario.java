@@ -8,6 +8,7 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.history.FlightRecorder;
+import io.leasehold.move.StoreMove;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes records of every kind. It runs in a process of its own, with the classes of a release. Arguments: {@code clean} or {@code crash}, the URI, and
+ * Writes records of every kind. It runs in a process of its own, with the classes of a release. Arguments: {@code clean}, {@code crash}, {@code manifest} or {@code moves}, the URI, and
  * the directory for gates, history and fences.
  */
 final class Scenario {
@@ -32,12 +33,18 @@ final class Scenario {
 
     public static void main(String[] args) {
         try {
-            if (args[0].equals("clean")) {
-                clean(args[1], Path.of(args[2]));
-            } else {
-                crash(args[1]);
+            switch (args[0]) {
+                case "clean" -> clean(args[1], Path.of(args[2]));
+                case "crash" -> crash(args[1]);
+                case "manifest" -> ManifestScenario.write(args[1], Path.of(args[2]));
+                case "moves" -> {
+                    for (StoreMove.Phase phase : StoreMove.Phase.values()) {
+                        KEPT.add(new MoveScenario(Path.of(args[2], MoveScenario.DIRECTORY), phase).play());
+                    }
+                }
+                default -> throw new IllegalArgumentException("there is no part " + args[0]);
             }
-        } catch (Exception e) {
+        } catch (Exception | AssertionError e) {
             e.printStackTrace();
             Runtime.getRuntime().halt(1);
         }

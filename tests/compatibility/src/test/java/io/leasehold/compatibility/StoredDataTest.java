@@ -74,10 +74,13 @@ class StoredDataTest {
 
     private void open(Sample sample, String uri) throws Exception {
         requireWhole(sample, uri);
+        if (sample.hasManifest()) {
+            Manifests.requireWholeAndFenced(sample, uri, work);
+        }
         List<Fence> next;
         try (LeaseClient client = LeaseClient.open(uri)) {
             if (!sample.isEarly()) {
-                Recipes.requireRespected(client);
+                Recipes.requireRespected(sample, client);
                 requireCleanupRespected(sample, client);
             }
             assertThatThrownBy(() -> client.acquire(LeaseSpec.of("term").term(6), Sample.TIMEOUT))

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The exports and histories of releases can be read. */
+/** The exports and histories of releases can be read, and releases can read today's manifests. */
 class StoredFilesTest {
 
     static Stream<Sample> histories() throws IOException {
@@ -38,6 +38,19 @@ class StoredFilesTest {
                     .containsAll(sample.records(Sample.EXPORT).keySet());
             sample.requireHigherTokens(client, spec -> spec.term(8));
         }
+    }
+
+    static Stream<Sample> manifests() throws IOException {
+        return histories().filter(Sample::hasManifest);
+    }
+
+    @ParameterizedTest
+    @MethodSource("manifests")
+    void aManifestIsWrittenAsTheReleaseWroteIt(Sample sample, @TempDir Path work) throws Exception {
+        ManifestScenario.write("file:", work);
+
+        assertThat(Manifests.withoutRandomParts(work.resolve(ManifestScenario.NAME)))
+                .isEqualTo(Manifests.withoutRandomParts(sample.file(ManifestScenario.NAME)));
     }
 
     static Stream<Sample> exportsWithAChecksum() throws IOException {

@@ -28,6 +28,7 @@ final class Builds {
     static final ClientCode TODAY = new SimulatedClientCode();
 
     static final String FIRST_RELEASE = "1a1d4582";
+    static final String SECOND_RELEASE = "d1fec402";
 
     private static final Path REPOSITORY = Path.of("../..");
     private static final String SOURCES = "api/src/main/java/io/leasehold/";
@@ -40,7 +41,7 @@ final class Builds {
 
     private static final Set<ClientCode> OF_FIRST_RELEASE = ConcurrentHashMap.newKeySet();
 
-    private static final Set<ClientCode> OF_ANY_RELEASE = ConcurrentHashMap.newKeySet();
+    private static final Set<ClientCode> BEFORE_THIRD_RELEASE = ConcurrentHashMap.newKeySet();
 
     private Builds() {}
 
@@ -77,7 +78,9 @@ final class Builds {
     /** The code of a commit, which the clone must have. */
     static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
         ClientCode code = load(checkOut(commit, OWN, directory), directory);
-        OF_ANY_RELEASE.add(code);
+        if (commit.startsWith(FIRST_RELEASE) || commit.startsWith(SECOND_RELEASE)) {
+            BEFORE_THIRD_RELEASE.add(code);
+        }
         if (commit.startsWith(FIRST_RELEASE)) {
             OF_FIRST_RELEASE.add(code);
         }
@@ -108,8 +111,8 @@ final class Builds {
         return OF_FIRST_RELEASE.contains(code);
     }
 
-    static boolean isReleased(ClientCode code) {
-        return OF_ANY_RELEASE.contains(code);
+    static boolean isBeforeThirdRelease(ClientCode code) {
+        return BEFORE_THIRD_RELEASE.contains(code);
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

@@ -68,7 +68,7 @@ final class Node {
 
     /** In d1fec402, a caller that times out behind another one does not wait for the answer to that one. */
     boolean sharesAnswers() {
-        return !Builds.isReleased(code);
+        return !Builds.isBeforeThirdRelease(code);
     }
 
     boolean isOfRelease() {

@@ -244,9 +244,9 @@ final class World {
         return term;
     }
 
-    /** Whether some specs name no term and follow that of the store. No released client can do that. */
+    /** Whether some specs name no term and follow that of the store. The first two releases cannot do that. */
     boolean followsLowestTerm() {
-        return scenario.raisesLowestTerm && code.stream().noneMatch(Builds::isReleased);
+        return scenario.raisesLowestTerm && code.stream().noneMatch(Builds::isBeforeThirdRelease);
     }
 
     /** Where the store's term is followed, every other application names none. */

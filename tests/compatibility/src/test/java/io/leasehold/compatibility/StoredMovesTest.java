@@ -1,0 +1,115 @@
+package io.leasehold.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.Fence;
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.UnsafeBackendException;
+import io.leasehold.move.StoreMove;
+import io.leasehold.move.StoreMove.Phase;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Today's build finishes a move that a release has left in any phase, and writes what the clients of that release look for. */
+class StoredMovesTest {
+
+    @TempDir
+    Path work;
+
+    static Stream<Arguments> moves() throws IOException {
+        return Sample.all().stream()
+                .filter(sample -> sample.store().equals("file") && sample.isOfThirdReleaseOrLater())
+                .flatMap(sample -> Stream.of(Phase.values()).map(phase -> Arguments.of(sample, phase)));
+    }
+
+    private MoveScenario load(Sample sample, Phase phase) throws IOException {
+        Zip.load(sample.file(Sample.MOVES), work.resolve("released"));
+        return new MoveScenario(work.resolve("released"), phase);
+    }
+
+    @ParameterizedTest
+    @MethodSource("moves")
+    void aMoveIsFinishedAndTokensGrow(Sample sample, Phase phase) throws Exception {
+        MoveScenario released = load(sample, phase);
+        try (LeaseClient old = LeaseClient.open(released.oldStore());
+                LeaseClient next = LeaseClient.open(released.newStore())) {
+            StoreMove move = StoreMove.between(old, next);
+            assertThat(move.status()).isEqualTo(new StoreMove.Status(phase, List.of()));
+            if (phase == Phase.BOTH_STORES || phase == Phase.SWITCHING) {
+                requireRefused(released.newStore());
+            }
+            List<Fence> meanwhile;
+            try (LeaseClient application = released.application()) {
+                meanwhile = requireHigherTokens(application, released.fences());
+            }
+
+            move.begin();
+            assertThat(move.switchOver().phase()).isEqualTo(Phase.NEW_STORE);
+
+            requireHigherTokens(next, meanwhile);
+            requireRefused(released.oldStore());
+        }
+    }
+
+    private static List<Fence> requireHigherTokens(LeaseClient client, List<Fence> last) throws InterruptedException {
+        assertThat(last).map(Fence::key).containsExactly(MoveScenario.HELD, MoveScenario.FREE);
+        List<Fence> next = new ArrayList<>();
+        for (Fence fence : last) {
+            try (Lease lease = client.acquire(fence.key(), Sample.TIMEOUT)) {
+                assertThat(lease.token()).as(fence.key()).isGreaterThan(fence.token());
+                next.add(lease.fence());
+            }
+        }
+        return next;
+    }
+
+    private static void requireRefused(String store) {
+        try (LeaseClient alone = LeaseClient.open(store)) {
+            assertThatThrownBy(() -> alone.acquire(MoveScenario.FREE, Sample.TIMEOUT))
+                    .isInstanceOf(UnsafeBackendException.class)
+                    .hasMessageContaining("leasehold move");
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("moves")
+    void todaysMoveWritesWhatReleasedClientsLookFor(Sample sample, Phase phase) throws Exception {
+        MoveScenario released = load(sample, phase);
+        MoveScenario today = new MoveScenario(work.resolve("today"), phase);
+        try (AutoCloseable application = today.play()) {
+            assertThat(facts(today, MoveScenario.RECORD)).containsAll(facts(released, MoveScenario.RECORD));
+            if (phase == Phase.BOTH_STORES) { // later, the holder's records depend on when it has learnt of the switch
+                assertThat(facts(today, MoveScenario.HELD))
+                        .isNotEmpty()
+                        .containsAll(facts(released, MoveScenario.HELD));
+            }
+        }
+    }
+
+    /** The term and the attributes of a key in both stores, without random ids. */
+    private static List<String> facts(MoveScenario move, String key) throws InterruptedException {
+        List<String> facts = new ArrayList<>();
+        for (Map.Entry<String, String> store :
+                Map.of("old", move.oldStore(), "new", move.newStore()).entrySet()) {
+            try (LeaseClient client = LeaseClient.open(store.getValue())) {
+                client.inspect(key).ifPresent(record -> {
+                    facts.add(store.getKey() + " has the term " + record.term());
+                    record.attributes()
+                            .forEach((name, value) -> facts.add(
+                                    store.getKey() + " has " + name + "=" + value.replaceAll("[0-9a-f]{32}", "ID")));
+                });
+            }
+        }
+        return facts;
+    }
+}
