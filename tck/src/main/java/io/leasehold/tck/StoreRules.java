@@ -126,6 +126,28 @@ interface StoreRules {
         assertThat(taken)
                 .as("the versions that 200 simultaneous writes replaced")
                 .isNotEmpty();
+        requireRefusals(stores, kit.key("replaced"), 25);
+    }
+
+    /** On a busy machine, threads may take turns and lose no race. So eight of them also send writes whose version is surely replaced. */
+    private static void requireRefusals(List<KitStore> stores, String key, int perThread) {
+        Version replaced = stores.get(0).write(Version.ABSENT, numbered(key, 1));
+        stores.get(0).write(replaced, numbered(key, 2));
+        ConcurrentStart.runToTheEnd(IntStream.range(0, 8)
+                .mapToObj(i -> stores.get(i % 2))
+                .<Runnable>map(store -> () -> {
+                    for (int i = 0; i < perThread; i++) {
+                        assertFalse(
+                                store.isApplied(replaced, numbered(key, 99)),
+                                "whether the store applied two writes that both expect version '%s'"
+                                        .formatted(replaced.text()));
+                    }
+                })
+                .toList());
+        assertEquals(
+                2,
+                numberOf(stores.get(1).find(key)),
+                "the number of the write that a client reads after refused writes");
     }
 
     /** No write that is reported as applied is missing. Some stores say so falsely once in hundreds of races. */
@@ -153,6 +175,7 @@ interface StoreRules {
                 .as("a counter after %s confirmed writes", confirmed.size())
                 .isPositive()
                 .isGreaterThanOrEqualTo(confirmed.size());
+        requireRefusals(stores, kit.key("replaced"), 125);
     }
 
     /** Each write gets a new version, even if it writes the same record again. Only the version tells an old write from a new one. */

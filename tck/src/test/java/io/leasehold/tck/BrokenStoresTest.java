@@ -5,6 +5,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMetho
 
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
@@ -16,11 +17,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.platform.testkit.engine.EngineTestKit;
 import org.junit.platform.testkit.engine.Event;
 import org.junit.platform.testkit.engine.Events;
@@ -116,6 +120,48 @@ class BrokenStoresTest {
                 .hasEntrySatisfying(
                         broken.rule,
                         messages -> assertThat(messages).anyMatch(message -> message.contains(broken.message)));
+    }
+
+    static Stream<Method> rulesOfRaces() {
+        return rules().stream().filter(rule -> SpecTest.rule(rule).id().equals("S3"));
+    }
+
+    /** As on a busy machine, no thread runs between the read and the write of another one. */
+    @ParameterizedTest
+    @MethodSource("rulesOfRaces")
+    void aRareFalseSuccessIsCaughtAlthoughNoThreadLosesARace(Method rule) {
+        ReentrantLock processor = new ReentrantLock();
+        subject = (server, clock) -> new MemoryStore(server, clock) {
+            private final AtomicInteger refusals = new AtomicInteger();
+
+            @Override
+            public Optional<Stored> read(String key, Duration timeout) throws Exception {
+                if (Thread.currentThread().getName().startsWith(ConcurrentStart.THREAD_NAME)) {
+                    processor.lock();
+                }
+                return super.read(key, timeout);
+            }
+
+            @Override
+            public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout)
+                    throws Exception {
+                Written answer = super.compareAndSet(key, expected, record, timeout);
+                if (processor.isHeldByCurrentThread()) {
+                    processor.unlock();
+                }
+                return answer.version().isEmpty() && refusals.incrementAndGet() % 50 == 0
+                        ? Written.as(expected)
+                        : answer;
+            }
+        };
+
+        assertThat(Trial.of(StoreTck.class, Stream.of(rule)).messages())
+                .hasEntrySatisfying(
+                        "S3",
+                        messages -> assertThat(messages)
+                                .singleElement()
+                                .asString()
+                                .contains("applied two writes that both expect version"));
     }
 
     @Test
