@@ -78,7 +78,7 @@
     <!-- Fixed, so that the same sources give the same jars, byte for byte. build/release sets it. -->
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Run time. The newest of each need not resolve: after raising one, run ./verify with an empty local repository. -->
+    <!-- Run time. The newest of each need not resolve: after raising one, run ./verify all with an empty local repository. -->
     <awssdk.version>2.54.15</awssdk.version>
     <azure-blob.version>12.35.0</azure-blob.version>
     <azure-identity.version>1.18.4</azure-identity.version>
@@ -154,7 +154,11 @@
     <module.name/>
     <!-- What doclint checks in the public API. A tag that only repeats a name helps nobody, so none is required. -->
     <javadoc.doclint>all,-missing</javadoc.doclint>
-    <!-- The first tier of tests; the profiles "servers", "with-servers" and "chosen-tests" are the others. docs/testing.md explains the tags. -->
+    <!-- The tests of ./verify, as an expression of tags: none, unless a module sets these two. The profile "rest" runs all others. -->
+    <fast.skip>true</fast.skip>
+    <fast.groups>none() &amp; any()</fast.groups>
+    <without-integration>!(integration | servers | slow | (tck &amp; !tck-whole))</without-integration>
+    <!-- The tests that need only a JDK; profiles choose the other tiers. docs/testing.md explains the tags. -->
     <excludedGroups>servers | slow | (tck &amp; !tck-short &amp; !tck-whole)</excludedGroups>
     <!-- Of each test, and of each method that sets up or tears down. -->
     <test.timeout>3m</test.timeout>
@@ -863,6 +867,24 @@
   </build>
 
   <profiles>
+    <!-- For ./verify, which also switches "gates" off. It has directories of its own, so that the checks never take its classes for checked. -->
+    <profile>
+      <id>fast</id>
+      <properties>
+        <maven.test.skip>${fast.skip}</maven.test.skip>
+        <groups>${fast.groups}</groups>
+      </properties>
+      <build>
+        <directory>${project.basedir}/target/fast</directory>
+      </build>
+    </profile>
+    <!-- For ./verify rest: the tests of "with-servers" without those of "fast". -->
+    <profile>
+      <id>rest</id>
+      <properties>
+        <groups>!(${fast.groups})</groups>
+      </properties>
+    </profile>
     <!-- For ./verify servers. -->
     <profile>
       <id>servers</id>
@@ -872,7 +894,7 @@
       </properties>
     </profile>
 
-    <!-- The tests of the first two tiers in one pass, as CI runs them. -->
+    <!-- The tests that need only a JDK and those on servers, in one pass. -->
     <profile>
       <id>with-servers</id>
       <properties>

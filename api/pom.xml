@@ -18,6 +18,8 @@
     <module.name>io.leasehold</module.name>
     <!-- The models take millions of steps in little code, so the optimising compiler pays off here. -->
     <test.argLine>-Xms256m -Xmx512m -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
+    <fast.skip>false</fast.skip>
+    <fast.groups>${without-integration}</fast.groups>
   </properties>
 
   <dependencies>

@@ -22,6 +22,8 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Its tests mostly wait for processes. -->
     <forkCount>2</forkCount>
+    <fast.skip>false</fast.skip>
+    <fast.groups>${without-integration}</fast.groups>
   </properties>
 
   <dependencies>

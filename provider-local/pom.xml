@@ -17,6 +17,8 @@
   <properties>
     <module.name>io.leasehold.local</module.name>
     <test.parallel>true</test.parallel>
+    <fast.skip>false</fast.skip>
+    <fast.groups>${without-integration}</fast.groups>
   </properties>
 
   <dependencies>

@@ -16,6 +16,8 @@
 
   <properties>
     <module.name>io.leasehold.recordstore</module.name>
+    <fast.skip>false</fast.skip>
+    <fast.groups>${without-integration}</fast.groups>
   </properties>
 
   <dependencies>

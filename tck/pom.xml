@@ -18,6 +18,8 @@
     <module.name>io.leasehold.tck</module.name>
     <!-- The tests of rules get clients that are named after their parameters. -->
     <maven.compiler.parameters>true</maven.compiler.parameters>
+    <fast.skip>false</fast.skip>
+    <fast.groups>${without-integration}</fast.groups>
   </properties>
 
   <dependencies>

@@ -19,7 +19,7 @@ build_release() {
 # Fails if $1 is no step.
 programs_of() {
   case $1 in
-  build | simulation | capacity | provider-local | provider-zookeeper | provider-dynamodb) ;;
+  fast | build | simulation | capacity | provider-local | provider-zookeeper | provider-dynamodb) ;;
   soak) echo gcc kill ;;
   scripts) echo shellcheck ;;
   upgrade) echo redis-server ;;
@@ -35,7 +35,7 @@ programs_of() {
     echo prometheus kill gcc
     ! is_root || echo ip iptables
     ;;
-  servers | build-with-servers | slow | newer-jdk)
+  servers | build-with-servers | rest | slow | newer-jdk)
     echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio azurite-blob kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
   consumers) echo etcd redis-server mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;
@@ -130,7 +130,7 @@ missing_prerequisites() {
   local step program programs commit
   for step; do
     case $step in
-    build | scripts | simulation) ;;
+    fast | build | scripts | simulation) ;;
     *) [ "$(uname)" = Linux ] || echo "  $step needs Linux" ;;
     esac
     case $step in

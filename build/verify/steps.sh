@@ -6,6 +6,11 @@ providers=(local etcd zookeeper dynamodb s3 azure-blob kubernetes redis jdbc mon
 # The long tests mostly wait, so two classes of a module run at once. Each has a JVM of its own, because some count its threads.
 side_by_side=-DforkCount=2
 
+# The command needs all providers, so these are compiled too.
+step_fast() {
+  maven_test -P 'fast,!gates,!fetch-dynamodb-local' -pl tests/core,cli -am
+}
+
 step_build() {
   maven_to_the_end verify
 }
@@ -30,6 +35,14 @@ step_servers() {
 step_build_with_servers() {
   maven_options+=(-T1.5C)
   maven_to_the_end -Pwith-servers verify
+}
+
+step_rest() {
+  local newer
+  newer=$(newer_java_home 23)
+  [ -z "$newer" ] || maven_options+=("-Dsimulation.jvm=$newer/bin/java")
+  maven_options+=(-Prest)
+  step_build_with_servers
 }
 
 step_provider() {

@@ -24,6 +24,8 @@
     <maven.source.skip>true</maven.source.skip>
     <!-- The 200 seeds are one test. It needs minutes of processor time, which it shares with another module. -->
     <test.timeout>20m</test.timeout>
+    <fast.skip>false</fast.skip>
+    <fast.groups>${without-integration}</fast.groups>
   </properties>
 
   <dependencies>
@@ -60,6 +62,18 @@
       </activation>
       <properties>
         <test.argLine>-Xms512m -Xmx512m -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
+      </properties>
+    </profile>
+    <!-- From Java 24 on, the simulation runs on virtual threads, which is several times faster. ./verify rest names such a JVM if there is one. -->
+    <profile>
+      <id>simulation-jvm</id>
+      <activation>
+        <property>
+          <name>simulation.jvm</name>
+        </property>
+      </activation>
+      <properties>
+        <jvm>${simulation.jvm}</jvm>
       </properties>
     </profile>
   </profiles>

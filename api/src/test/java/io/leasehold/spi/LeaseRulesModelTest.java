@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.spi.SmallModel.Bounds;
 import io.leasehold.spi.SmallModel.Report;
 import io.leasehold.spi.SmallModel.Store;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Promise P2 and the state machine of a key in every history up to a bound. */
+@Tag("integration")
 class LeaseRulesModelTest {
 
     private static final String[] MUST_BE_SEEN = {

@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The timeouts, the idle permits and the requests of permits, read-write leases and sets under load, with round trips of 10 ms. */
+@Tag("integration")
 class RecipeLoadTest {
 
     private static final double ROUND_TRIP = 0.01;

@@ -52,10 +52,24 @@ class SimulationTest {
             Map.entry(Mutant.DEAD_WAITERS_KEEP_A_RECORD, 50),
             Map.entry(Mutant.SESSION_DROPS_LIVING_LEASES, 11));
 
+    /** The seeds that follow those of the longer test. */
     @Test
+    void r15_1_aShortSimulationBreaksNoPromise() throws IOException {
+        assertThat(play(FIRST_SEED + SEEDS, 20).counts.get("grants")).isGreaterThan(1_000);
+    }
+
+    @Test
+    @Tag("integration")
     void r15_1_noSeedBreaksAPromise() throws IOException {
-        Seeds seeds = Seeds.play(FIRST_SEED, SEEDS, List.of(Builds.TODAY));
-        System.out.printf("%d seeds from %d: %s%n", SEEDS, FIRST_SEED, seeds.counts);
+        Seeds seeds = play(FIRST_SEED, SEEDS);
+        if (SEEDS >= 200) {
+            requireNotIdle(seeds.counts);
+        }
+    }
+
+    private static Seeds play(long first, long count) throws IOException {
+        Seeds seeds = Seeds.play(first, count, List.of(Builds.TODAY));
+        System.out.printf("%d seeds from %d: %s%n", count, first, seeds.counts);
         if (!seeds.failed.isEmpty()) {
             long seed = seeds.failed.firstKey();
             Path trace =
@@ -65,9 +79,7 @@ class SimulationTest {
                     .as("failed seeds; the first is traced in %s", trace.toAbsolutePath())
                     .isEmpty();
         }
-        if (SEEDS >= 200) {
-            requireNotIdle(seeds.counts);
-        }
+        return seeds;
     }
 
     private static void requireNotIdle(Map<String, Long> counts) {
@@ -101,6 +113,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("integration")
     void twoRunsOfOneSeedAgreeInEveryEvent() {
         for (long seed = 2; seed <= 6; seed++) {
             assertThat(traceOf(seed)).as("seed %d", seed).hasSizeGreaterThan(20).isEqualTo(traceOf(seed));
