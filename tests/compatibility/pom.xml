@@ -22,6 +22,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

@@ -60,6 +60,7 @@ class RecipeKeysTest {
     private static String withoutRandomParts(LeaseRecord record, String attribute, String value) {
         return switch (attribute) {
             case "leasehold.closed" -> value.replace(Long.toString(record.term()), "ITS TERM");
+            case "leasehold.since" -> value.replaceFirst("^\\d{13}$", "MILLISECONDS");
             case "leasehold.instance" -> "ID";
             case "leasehold.workers" -> value.replaceFirst("-[0-9a-f]+$", "-SUM");
             default -> value;

@@ -1,172 +1,21 @@
 package io.leasehold.compatibility;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assertions.assertAll;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import io.leasehold.Fence;
-import io.leasehold.FencingToken;
-import io.leasehold.Lease;
-import io.leasehold.LeaseAdmin;
-import io.leasehold.LeaseClient;
-import io.leasehold.LeaseFencedException;
-import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseSpec;
-import io.leasehold.spi.CleanupProgress;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What releases have stored opens whole, their gates stay closed to old tokens, and tokens go on growing, also after a move to files and back. */
-class StoredDataTest {
-
-    private static final Set<String> IN_A_JVM = Set.of("file", "raft", "h2", "zookeeper", "dynamodb");
-
-    @TempDir
-    Path directory;
-
-    /** Of the sample whose turn it is. */
-    private Path work;
+/** The samples of the stores that need only a JVM. */
+class StoredDataTest extends StoredDataChecks {
 
     static Stream<String> inAJvm() {
         return Store.NAMES.stream().filter(IN_A_JVM::contains);
-    }
-
-    static Stream<String> onOtherServers() {
-        return Store.NAMES.stream().filter(name -> !IN_A_JVM.contains(name));
     }
 
     @ParameterizedTest
     @MethodSource
     void inAJvm(String store, @TempDir Path server) throws Exception {
         openAll(store, server);
-    }
-
-    @Tag("servers")
-    @ParameterizedTest
-    @MethodSource
-    void onOtherServers(String store, @TempDir Path server) throws Exception {
-        openAll(store, server);
-    }
-
-    /** The samples take turns on one server. */
-    private void openAll(String name, Path server) throws Exception {
-        List<Sample> samples = Sample.all().stream()
-                .filter(sample -> sample.store().equals(name) && !MigrationTest.MIGRATED.contains(sample))
-                .toList();
-        assertThat(samples).as("the samples of %s", name).isNotEmpty();
-        try (Store store = Store.named(name, server, Build.TODAY)) {
-            for (Sample sample : samples) {
-                work = Files.createDirectory(directory.resolve(sample.commit()));
-                assertAll(sample.toString(), () -> open(sample, store.startWith(sample.directory())));
-            }
-        }
-    }
-
-    private void open(Sample sample, String uri) throws Exception {
-        requireWhole(sample, uri);
-        if (sample.hasManifest()) {
-            Manifests.requireWholeAndFenced(sample, uri, work);
-        }
-        List<Fence> next;
-        try (LeaseClient client = LeaseClient.open(uri)) {
-            if (!sample.isEarly()) {
-                Recipes.requireRespected(sample, client);
-                requireCleanupRespected(sample, client);
-            }
-            assertThatThrownBy(() -> client.acquire(LeaseSpec.of("term").term(6), Sample.TIMEOUT))
-                    .isInstanceOf(LeaseFencedException.class);
-            next = sample.requireHigherTokens(client, LeaseSpec::latestTerm);
-        }
-        new Gates(sample, next).requireOnlyLaterTokensPass(uri, work);
-        if (sample.has(Sample.EXPORT)) {
-            String files = new FileStore(Files.createDirectory(work.resolve("moved"))).start();
-            move(uri, files, 8);
-            move(files, uri, 9);
-        }
-    }
-
-    /** The lowest term holds for keys without a record, and the cleanup that the release has finished is not due again. */
-    private static void requireCleanupRespected(Sample sample, LeaseClient client) throws InterruptedException {
-        assertThatThrownBy(() -> client.acquire(LeaseSpec.of("new key").term(1), Sample.TIMEOUT))
-                .isInstanceOfSatisfying(
-                        LeaseFencedException.class,
-                        fenced -> assertThat(fenced.currentTerm()).isEqualTo(Scenario.LOWEST_TERM));
-        if (sample.hasPrunedGates()) {
-            assertThat(client.inspect("forgotten")).isEmpty();
-            LeaseRecord cleanup = client.inspect(LeaseAdmin.CLEANUP).orElseThrow();
-            assertThat(CleanupProgress.hasForgottenTerms(cleanup))
-                    .as("forgotten terms in %s", cleanup)
-                    .isTrue();
-            assertThat(CleanupProgress.isDue(cleanup, Duration.ofDays(30), cleanup.acquiredAt()))
-                    .as("due after %s", cleanup)
-                    .isFalse();
-        }
-    }
-
-    /** All keys arrive. Tokens grow, also of a key that came after the export. */
-    private void move(String from, String to, long term) throws Exception {
-        String export = work.resolve("term-" + term + ".jsonl").toString();
-        Build.inThisJvm("export", "--provider", from, export).requireSuccess();
-        try (LeaseClient source = LeaseClient.open(from);
-                LeaseClient target = LeaseClient.open(to)) {
-            List<String> keys = source.admin().list("", Sample.TIMEOUT).stream()
-                    .map(LeaseRecord::key)
-                    .filter(key -> !key.equals(LeaseAdmin.CLEANUP))
-                    .toList();
-            String later = "after the export for term " + term;
-            Map<String, FencingToken> last = Map.of("orders", use(source, "orders"), later, use(source, later));
-
-            Build.Result imported = Build.inThisJvm("import", "--provider", to, "--term", "" + term, export);
-
-            assertThat(imported.requireSuccess()).contains("the lowest term is now " + term);
-            assertThat(imported.err()).isEmpty();
-            assertThat(target.admin().list("", Sample.TIMEOUT))
-                    .allMatch(record -> record.term() == term)
-                    .map(LeaseRecord::key)
-                    .containsAll(keys);
-            for (Map.Entry<String, FencingToken> key : last.entrySet()) {
-                try (Lease withoutTerm = target.acquire(key.getKey(), Sample.TIMEOUT)) {
-                    assertThat(withoutTerm.token()).as(key.getKey()).isGreaterThan(key.getValue());
-                }
-            }
-        }
-    }
-
-    private static FencingToken use(LeaseClient client, String key) throws InterruptedException {
-        try (Lease lease = client.acquire(LeaseSpec.of(key).latestTerm(), Sample.TIMEOUT)) {
-            return lease.token();
-        }
-    }
-
-    /** Today's build reads from the store what the release read from it. */
-    private void requireWhole(Sample sample, String uri) throws Exception {
-        String list = Build.inThisJvm("list", "--json", "--provider", uri).requireSuccess();
-        requireAllFields(sample.records(Sample.LIST), Sample.byKey(list));
-        if (sample.has(Sample.EXPORT)) {
-            Path export = work.resolve(Sample.EXPORT);
-            Build.inThisJvm("export", "--provider", uri, export.toString()).requireSuccess();
-            requireAllFields(sample.records(Sample.EXPORT), Sample.byKey(Files.readString(export)));
-        }
-    }
-
-    private static void requireAllFields(Map<String, JsonNode> released, Map<String, JsonNode> today) {
-        assertThat(today.keySet()).isEqualTo(released.keySet());
-        released.forEach((key, record) -> record.properties().forEach(field -> {
-            if (!field.getKey().equals("state")) { // it depends on the time of day
-                assertThat(today.get(key).get(field.getKey()))
-                        .as("%s of '%s' in %s", field.getKey(), key, today.get(key))
-                        .isEqualTo(field.getValue());
-            }
-        }));
     }
 }
