@@ -43,6 +43,12 @@ record Libraries(List<ClassLoader> loaders) {
                 "software.amazon.awssdk:sdk-core",
                 "core.SdkClient",
                 "software.amazon.awssdk:bom"),
+        MONGODB(
+                "MongoDB driver",
+                "com.mongodb",
+                "org.mongodb:mongodb-driver-core",
+                "MongoClientSettings",
+                "org.mongodb:mongodb-driver-bom"),
         JACKSON(
                 "Jackson",
                 "com.fasterxml.jackson",

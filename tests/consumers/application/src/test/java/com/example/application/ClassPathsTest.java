@@ -35,6 +35,10 @@ class ClassPathsTest {
 
     private static final String AWS_NETTY = "software.amazon.awssdk:netty-nio-client:2.54.15";
     private static final String AZURE = "com.azure:azure-storage-blob:12.35.0";
+    private static final String NEWER_AWS = "software.amazon.awssdk:dynamodb:2.59.7";
+    private static final String NEWER_GRPC = "io.grpc:grpc-netty:1.85.1";
+    private static final String REACTIVE_MONGODB = "org.mongodb:mongodb-driver-reactivestreams:5.5.2";
+    private static final String FABRIC8 = "io.fabric8:kubernetes-client:7.5.2";
     private static final String LETTUCE_6 = "io.lettuce:lettuce-core:6.6.0.RELEASE";
     private static final String LETTUCE_7 = "io.lettuce:lettuce-core:7.7.0.RELEASE";
     private static final String JETCD_ON_VERTX_4 = "io.etcd:jetcd-core:0.8.5";
@@ -86,6 +90,40 @@ class ClassPathsTest {
                     .refusing("local", "leasehold-provider-local", MERGE),
             app(Project.of("unmerged-raft", "raft").as(Jar.SHADED_WITHOUT_TRANSFORMER)).refusing("raft", "gRPC", MERGE));
 
+    /** Each provider before and after its vendor's SDK. Each family of jars must have one version. */
+    private static final List<Application> BESIDE_THEIR_SDKS = Stream.of(
+                    bothOrders("azure-blob", AZURE, "OwnAzure"),
+                    bothOrders("azure-blob", "com.azure:azure-storage-blob:12.33.0", "OwnAzure"),
+                    bothOrders("dynamodb", AWS, "OwnAws"),
+                    bothOrders("s3", "software.amazon.awssdk:s3:2.54.15"),
+                    bothOrders("etcd", JETCD_ON_VERTX_5, "OwnJetcd"),
+                    bothOrders("redis", LETTUCE_6, "OwnLettuce"),
+                    bothOrders("redis", LETTUCE_7, "OwnLettuce"),
+                    bothOrders("mongodb", "org.mongodb:mongodb-driver-sync:5.5.2"),
+                    bothOrders("zookeeper", "org.apache.curator:curator-framework:5.7.1"),
+                    bothOrders("jdbc", H2),
+                    under("software.amazon.awssdk:bom:2.59.7", bothOrders("dynamodb", NEWER_AWS, "OwnAws")),
+                    under("org.mongodb:mongodb-driver-bom:5.5.2", bothOrders("mongodb", REACTIVE_MONGODB)),
+                    under("com.fasterxml.jackson:jackson-bom:2.20.1", bothOrders("kubernetes", FABRIC8)),
+                    under("io.grpc:grpc-bom:1.85.1", bothOrders("raft", NEWER_GRPC)))
+            .flatMap(both -> both)
+            .toList();
+
+    /** Each side has jars of a family that the other lacks, so only a BOM could give them one version. They work, or the error names that BOM. */
+    private static final List<Application> WITHOUT_THE_VENDORS_BOM = Stream.of(
+                    bothOrders("dynamodb", NEWER_AWS, "OwnAws"),
+                    bothOrders("dynamodb", "software.amazon.awssdk:dynamodb:2.36.2", "OwnAws")
+                            .map(application -> application.refusing("dynamodb", "import software.amazon.awssdk:bom")),
+                    bothOrders("s3", "software.amazon.awssdk:s3:2.59.7"),
+                    bothOrders("mongodb", REACTIVE_MONGODB)
+                            .map(application -> application.refusing("mongodb", "import org.mongodb:mongodb-driver-bom")),
+                    bothOrders("zookeeper", "org.apache.curator:curator-recipes:5.7.1"),
+                    bothOrders("kubernetes", FABRIC8),
+                    bothOrders("raft", NEWER_GRPC),
+                    bothOrders("local", AZURE))
+            .flatMap(both -> both)
+            .toList();
+
     @TempDir
     static Path directory;
 
@@ -126,9 +164,23 @@ class ClassPathsTest {
         return new Application(project, List.of(jars), List.of(), Map.of());
     }
 
+    private static Stream<Application> bothOrders(String provider, String sdk, String... own) {
+        String name = sdk.substring(sdk.indexOf(':') + 1).replace(':', '-');
+        return Stream.of(Project.of(provider + "-before-" + name, provider, sdk), Project.of(provider + "-after-" + name, sdk, provider))
+                .map(project -> app(project).with(own));
+    }
+
+    private static Stream<Application> under(String bom, Stream<Application> applications) {
+        return applications.map(plain -> {
+            Project project = new Project(plain.project.name() + "-bom", List.of(bom), plain.project.dependencies(), "", Jar.PLAIN);
+            return new Application(project, plain.jars, plain.clients, plain.refusals);
+        });
+    }
+
     @TestFactory
     Stream<DynamicTest> takesLeasesOrNamesTheRemedy() throws Exception {
-        List<Application> chosen = APPLICATIONS.stream()
+        List<Application> chosen = Stream.of(APPLICATIONS, BESIDE_THEIR_SDKS, WITHOUT_THE_VENDORS_BOM)
+                .flatMap(List::stream)
                 .filter(application -> application.project.name().matches(System.getProperty("only", ".*")))
                 .toList();
         Project.build(chosen.stream().map(Application::project).toList());
@@ -142,6 +194,9 @@ class ClassPathsTest {
                     .extracting(path -> Path.of(path).getFileName().toString())
                     .as("a jar %s of %s", jar, name)
                     .anyMatch(found -> found.startsWith(jar));
+        }
+        if (BESIDE_THEIR_SDKS.contains(application)) {
+            assertThat(Families.splitIn(application.project.resolved())).as("the split families of %s", name).isEmpty();
         }
         String output = run(application);
         for (String way : application.ways()) {
