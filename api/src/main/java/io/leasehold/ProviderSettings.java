@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -35,6 +36,7 @@ public final class ProviderSettings {
     private final Map<String, String> values;
     private final Optional<SSLContext> sslContext;
     private final Optional<String> jdbcUrl;
+    private final Optional<Supplier<ProviderSettings>> secrets;
 
     private ProviderSettings(Builder builder) {
         this.scheme = builder.scheme;
@@ -44,6 +46,7 @@ public final class ProviderSettings {
         this.values = Map.copyOf(builder.values);
         this.sslContext = builder.sslContext;
         this.jdbcUrl = builder.jdbcUrl;
+        this.secrets = builder.secrets;
     }
 
     /**
@@ -178,6 +181,14 @@ public final class ProviderSettings {
         return userInfo.isEmpty() ? Optional.empty() : Optional.of(userInfo);
     }
 
+    /**
+     * Gives the settings from which a new connection takes its credentials. These are the same ones, unless the application has called
+     * {@link Builder#credentialsFrom}. A provider never takes its address from the result.
+     */
+    public ProviderSettings withCurrentCredentials() {
+        return secrets.map(Supplier::get).orElse(this);
+    }
+
     /** The text of a {@code jdbc:} URL as it was written, with its credentials; empty for other settings. Never log it. */
     public Optional<String> jdbcUrl() {
         return jdbcUrl;
@@ -260,6 +271,7 @@ public final class ProviderSettings {
         private String path = "";
         private Optional<SSLContext> sslContext = Optional.empty();
         private Optional<String> jdbcUrl = Optional.empty();
+        private Optional<Supplier<ProviderSettings>> secrets = Optional.empty();
 
         private Builder(String scheme) {
             this.scheme = scheme;
@@ -313,6 +325,17 @@ public final class ProviderSettings {
          */
         public Builder sslContext(SSLContext sslContext) {
             this.sslContext = Optional.of(sslContext);
+            return this;
+        }
+
+        /**
+         * Lets the providers for SQL databases and Redis ask for the credentials at each new connection, so that a password can change while the client
+         * runs. The other bundled providers keep the credentials of this builder.
+         *
+         * @param current gives these settings with the present user and password. It is called on threads of the driver, and should not block
+         */
+        public Builder credentialsFrom(Supplier<ProviderSettings> current) {
+            this.secrets = Optional.of(current);
             return this;
         }
 

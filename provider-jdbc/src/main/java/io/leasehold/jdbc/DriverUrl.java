@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Connects to a JDBC URL. The driver gets the URL as it was written, without the provider's own settings.
@@ -25,7 +26,7 @@ final class DriverUrl implements Connections.Source {
     private final String shown;
 
     private final String base;
-    private final PrimaryFinder primary = new PrimaryFinder();
+    private final PrimaryFinder primary;
     private volatile List<Reading> readings;
 
     /** What a driver is given. */
@@ -46,6 +47,17 @@ final class DriverUrl implements Connections.Source {
             Map<String, String> all = new HashMap<>(properties);
             all.put(name, value);
             return new Reading(url, all);
+        }
+
+        /** Also takes them out of the URL, where they would win. */
+        Reading replacing(Map<String, String> values) {
+            String rest = url;
+            for (String name : values.keySet()) {
+                rest = rest.replaceAll("(?<=[?&])" + Pattern.quote(name) + "=[^&]*&?", "");
+            }
+            Map<String, String> all = new HashMap<>(properties);
+            all.putAll(values);
+            return new Reading(rest.replaceFirst("[?&]$", ""), all);
         }
 
         boolean sets(String name) {
@@ -76,6 +88,11 @@ final class DriverUrl implements Connections.Source {
     }
 
     private DriverUrl(String shown, String base, List<Reading> readings) {
+        this(shown, base, readings, new PrimaryFinder());
+    }
+
+    private DriverUrl(String shown, String base, List<Reading> readings, PrimaryFinder primary) {
+        this.primary = primary;
         this.shown = shown;
         this.base = base;
         this.readings = readings;
@@ -87,7 +104,7 @@ final class DriverUrl implements Connections.Source {
      * @param own the names of the settings that the driver does not get
      * @param others all other settings, decoded
      */
-    static Connections.Source of(ProviderSettings settings, Set<String> own, Map<String, String> others) {
+    static DriverUrl of(ProviderSettings settings, Set<String> own, Map<String, String> others) {
         if (DatabaseUri.DRIVERS.containsKey(settings.scheme())) {
             Reading translated = DatabaseUri.reading(settings, others);
             return new DriverUrl(Secrets.maskValue(translated.url()), translated.url(), List.of(translated))
@@ -140,6 +157,18 @@ final class DriverUrl implements Connections.Source {
             }
         }
         return new Reading(kept.isEmpty() ? parts[0] : parts[0] + "?" + String.join("&", kept), beside);
+    }
+
+    /** The same database with other credentials. */
+    DriverUrl with(Map<String, String> credentials) {
+        return new DriverUrl(
+                shown,
+                base,
+                readings.stream()
+                        .map(reading -> reading.replacing(credentials))
+                        .distinct()
+                        .toList(),
+                primary);
     }
 
     @Override

@@ -70,12 +70,12 @@ public final class JdbcProviderFactory extends RecordStoreFactory {
     }
 
     JdbcLeases leases(ProviderSettings settings) {
-        Connections.Source url =
-                DriverUrl.of(settings, Set.of(TABLE.name(), SERVER_CLOCK.name()), settings.others(settings()));
+        DriverUrl url = DriverUrl.of(settings, Set.of(TABLE.name(), SERVER_CLOCK.name()), settings.others(settings()));
         long servers = Math.max(
                 settings.hosts().size(),
                 1 + settings.path().chars().filter(c -> c == ',').count());
-        JdbcLeases leases = JdbcLeases.at(url, servers).table(settings.get(TABLE));
+        JdbcLeases leases =
+                JdbcLeases.at(new CurrentLogin(settings, url), servers).table(settings.get(TABLE));
         return settings.get(SERVER_CLOCK) == ServerClock.IGNORED ? leases.ignoreServerClock() : leases;
     }
 }

@@ -15,10 +15,10 @@ import io.leasehold.spi.WriteLeaseProvider;
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisClient;
-import io.lettuce.core.RedisCredentialsProvider;
+import io.lettuce.core.RedisCredentials;
+import io.lettuce.core.RedisCredentialsProvider.ImmediateRedisCredentialsProvider;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SocketOptions;
-import io.lettuce.core.StaticCredentialsProvider;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -67,6 +68,10 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
     private static final Setting<SentinelAuth> SENTINEL_AUTH = Setting.choice(
             "sentinel-auth", SentinelAuth.NONE, "Whether sentinels are given the credentials of the servers.");
 
+    private static final Setting<String> SENTINEL_USER =
+            Setting.text("sentinel-user", "", "The user of sentinel-password; the default user if not given.");
+    private static final Setting<String> SENTINEL_PASSWORD =
+            Setting.text("sentinel-password", "", "The password of the sentinels, if it is not that of the servers.");
     private static final int SERVER_PORT = 6379;
     private static final int SENTINEL_PORT = 26379;
     private static final int THREADS = 2;
@@ -134,7 +139,9 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
                     "A Redis master with replicas, watched by sentinels.",
                     Tls.MODE,
                     DATABASE,
-                    SENTINEL_AUTH);
+                    SENTINEL_AUTH,
+                    SENTINEL_USER,
+                    SENTINEL_PASSWORD);
         }
     }
 
@@ -184,7 +191,7 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
     private List<RedisURI> addresses(ProviderSettings given, boolean isSecure) {
         String path = given.path().startsWith("/") ? given.path().substring(1) : given.path();
         RedisURI server = common(given, isSecure);
-        given.userInfo().ifPresent(text -> server.setCredentialsProvider(credentials(text, given)));
+        logIn(server, given, ProviderSettings::userInfo);
         switch (scheme()) {
             case "redis-cluster" -> {
                 require(path.isEmpty(), given, "has a path; a cluster has no databases, so its URI has none");
@@ -197,7 +204,17 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
                         !path.isEmpty() && !path.contains("/"),
                         given,
                         "does not name the master; it needs the form redis-sentinel://host1,host2,host3/mymaster");
+                boolean hasOwnLogin = sentinelLogin(given).isPresent();
+                require(
+                        hasOwnLogin || given.get(SENTINEL_USER).isEmpty(),
+                        given,
+                        "has a sentinel-user; needed: also a sentinel-password");
+                require(
+                        !hasOwnLogin || given.get(SENTINEL_AUTH) == SentinelAuth.NONE,
+                        given,
+                        "has both sentinel-auth=same and a sentinel-password; needed: one of them");
                 RedisURI sentinel = given.get(SENTINEL_AUTH) == SentinelAuth.SAME ? server : common(given, isSecure);
+                logIn(sentinel, given, RedisProviderFactory::sentinelLogin);
                 List<RedisURI> sentinels = given.hosts().stream()
                         .map(host -> at(host, SENTINEL_PORT, sentinel, given))
                         .toList();
@@ -235,12 +252,28 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
         return uri;
     }
 
-    /** Not for setAuthentication, which Lettuce 6.6 of Spring Boot 3.5 lacks. */
-    private static RedisCredentialsProvider credentials(String text, ProviderSettings given) {
+    private static Optional<String> sentinelLogin(ProviderSettings given) {
+        return Optional.of(given.get(SENTINEL_PASSWORD))
+                .filter(password -> !password.isEmpty())
+                .map(password -> given.get(SENTINEL_USER) + ":" + password);
+    }
+
+    /** The driver asks at each new connection. Lettuce 6.6 of Spring Boot 3.5 lacks setAuthentication. */
+    private static void logIn(
+            RedisURI uri, ProviderSettings given, Function<ProviderSettings, Optional<String>> login) {
+        login.apply(given)
+                .map(text -> credentials(text, given))
+                .ifPresent(first -> uri.setCredentialsProvider(
+                        (ImmediateRedisCredentialsProvider) () -> login.apply(given.withCurrentCredentials())
+                                .map(text -> credentials(text, given))
+                                .orElse(first)));
+    }
+
+    private static RedisCredentials credentials(String text, ProviderSettings given) {
         int colon = text.indexOf(':');
         require(colon >= 0, given, "has credentials of another form; needed: user:secret or :secret");
         String user = colon == 0 ? null : text.substring(0, colon);
-        return new StaticCredentialsProvider(user, text.substring(colon + 1).toCharArray());
+        return RedisCredentials.just(user, text.substring(colon + 1).toCharArray());
     }
 
     private static RedisURI at(String text, int defaultPort, RedisURI like, ProviderSettings given) {
