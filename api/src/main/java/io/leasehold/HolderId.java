@@ -3,7 +3,6 @@ package io.leasehold;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.HexFormat;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Who holds a lease, for people to read. It gives no right: ownership is decided by the {@link LeaseId} alone, so two
@@ -35,7 +34,8 @@ public record HolderId(String text) {
      * the same pid gets another one.
      */
     public static HolderId random() {
-        String random = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+        // only the secure random source differs between the copies of a snapshot
+        String random = HexFormat.of().toHexDigits((int) LeaseId.random().low());
         return new HolderId(hostName() + "-" + ProcessHandle.current().pid() + "-" + random);
     }
 

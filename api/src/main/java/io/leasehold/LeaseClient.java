@@ -229,6 +229,12 @@ public interface LeaseClient extends AutoCloseable {
     boolean isClosed();
 
     /**
+     * Does for an open client what {@link Builder#keepLeasesAtShutdown()} does. A framework calls this on the clients that it will close itself, after it
+     * has drained its requests and jobs. It has no effect once the JVM has begun to shut down.
+     */
+    default void keepLeasesAtShutdown() {}
+
+    /**
      * Releases every lease and gives up every open attempt, each although others fail; then ends every thread, timer and watch, and
      * the provider if this client opened it. Waits at most five seconds for the back end, whatever the ttl; a key
      * that could not be released frees when its ttl has passed. Calls of other threads that still wait throw

@@ -1,8 +1,9 @@
 package io.leasehold;
 
-import java.io.FileNotFoundException;
+import java.io.File;
+import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.io.InputStream;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -24,19 +25,10 @@ final class SystemLeaseClock implements LeaseClock {
 
     private static final int LONGEST = 64;
 
-    /** Open for good; unlike a channel it survives an interrupt. */
-    private final Optional<RandomAccessFile> uptime;
+    private final Optional<File> uptime;
 
     SystemLeaseClock(Path uptime) {
-        this.uptime = opened(uptime);
-    }
-
-    private static Optional<RandomAccessFile> opened(Path uptime) {
-        try {
-            return Optional.of(new RandomAccessFile(uptime.toFile(), "r"));
-        } catch (FileNotFoundException e) {
-            return Optional.empty(); // why: "not told" is an answer, as on a system that has no such file
-        }
+        this.uptime = Optional.of(uptime.toFile()).filter(File::canRead);
     }
 
     @Override
@@ -58,12 +50,12 @@ final class SystemLeaseClock implements LeaseClock {
         }
     }
 
-    private static long bootNanos(RandomAccessFile uptime) throws IOException {
+    /** Opens the file for each reading, because a checkpoint refuses open files. Unlike a channel, the stream survives an interrupt. */
+    private static long bootNanos(File uptime) throws IOException {
         byte[] bytes = new byte[LONGEST];
         int length;
-        synchronized (uptime) {
-            uptime.seek(0);
-            length = Math.max(0, uptime.read(bytes));
+        try (InputStream text = new FileInputStream(uptime)) {
+            length = Math.max(0, text.read(bytes));
         }
         String seconds = new String(bytes, 0, length, StandardCharsets.ISO_8859_1).split(" ", 2)[0];
         return new BigDecimal(seconds).movePointRight(9).longValueExact();

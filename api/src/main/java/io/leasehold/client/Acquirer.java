@@ -187,12 +187,14 @@ final class Acquirer {
         LeaseSpec spec = caller.spec;
         long term = lowestTerm.termOf(spec); // the application's code: if it fails, the caller keeps its place
         Attempt inQueue = queues ? caller.place.getAndSet(null) : null;
-        if (inQueue != null && inQueue.request.term() == term) {
+        // all copies of a snapshot know the lease id of an attempt from before it, so none may use that id
+        if (inQueue != null && inQueue.request.term() == term && !clock.isBeforeCheckpoint(inQueue.joined)) {
             return inQueue.answer == null ? askAgain(inQueue) : inQueue;
         }
         if (inQueue != null) {
             leaveQueue(inQueue);
         }
+        Start start = clock.start(); // must precede the new id, or a checkpoint between them would go unseen
         AcquireRequest request = new AcquireRequest(
                 spec.key(),
                 leaseIds.get(),
@@ -205,7 +207,6 @@ final class Acquirer {
                 queues && !caller.waitsOutHolder() ? Turn.JOIN : Turn.NONE,
                 queues ? caller.patience() : Patience.ENDLESS);
         keys.attemptBegins(request.leaseId());
-        Start start = clock.start();
         threads.emit(() -> new LeaseEvent.AttemptSent(request.key(), request.leaseId(), request.term(), start.nano()));
         return new Attempt(caller, request, start);
     }
@@ -298,7 +299,7 @@ final class Acquirer {
     private HeldLease accept(Attempt attempt, AcquireResult.Granted granted) {
         LeaseGuard guard = granted.guard();
         ValidityWindow window = ValidityWindow.of(attempt.start, attempt.caller.timing, granted.lasts());
-        if (!clock.covers(window)) {
+        if (!clock.covers(window) || clock.isBeforeCheckpoint(attempt.joined)) {
             refused(attempt, Outcome.TOO_LATE, guard.token().toString());
             giveUp(attempt);
             throw new LeaseUnavailableException(

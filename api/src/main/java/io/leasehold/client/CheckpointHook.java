@@ -1,39 +1,48 @@
 package io.leasehold.client;
 
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseScheduler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a task when the process is restored from a checkpoint (rule 11.3), if the JDK or a library offers that. Found by reflection, so that nothing
+ * Runs one task before a checkpoint and one after the restore (rule 11.3), if the JDK or a library offers that. Found by reflection, so that nothing
  * depends on it.
  */
 final class CheckpointHook {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
+    /** gRPC and PostgreSQL's listener take one second to close. */
+    private static final Duration SETTLING = Duration.ofSeconds(3);
+
     /** Is found once, because the search for a missing class reads the whole class path. */
     private static final List<String> LIBRARIES = librariesOf(CheckpointHook.class.getClassLoader());
 
+    private volatile Runnable onCheckpoint;
     private volatile Runnable onRestore;
 
     /** The registry holds resources weakly; this keeps ours for as long as the client lives. */
     private final @Nullable Object resource;
 
-    CheckpointHook(Runnable onRestore) {
-        this(CheckpointHook.class.getClassLoader(), LIBRARIES, onRestore);
+    CheckpointHook(Runnable onCheckpoint, Runnable onRestore) {
+        this(CheckpointHook.class.getClassLoader(), LIBRARIES, onCheckpoint, onRestore);
     }
 
-    CheckpointHook(ClassLoader loader, Runnable onRestore) {
-        this(loader, librariesOf(loader), onRestore);
+    CheckpointHook(ClassLoader loader, Runnable onCheckpoint, Runnable onRestore) {
+        this(loader, librariesOf(loader), onCheckpoint, onRestore);
     }
 
-    private CheckpointHook(ClassLoader loader, List<String> libraries, Runnable onRestore) {
+    private CheckpointHook(ClassLoader loader, List<String> libraries, Runnable onCheckpoint, Runnable onRestore) {
+        this.onCheckpoint = onCheckpoint;
         this.onRestore = onRestore;
         Object registered = null;
         for (int i = 0; registered == null && i < libraries.size(); i++) {
@@ -55,6 +64,15 @@ final class CheckpointHook {
         return present;
     }
 
+    /** Pauses, because drivers work on threads of their own and do not tell when they are done. */
+    static void letDriverSettle() {
+        CompletableFuture<Void> settled = new CompletableFuture<>();
+        try (LeaseScheduler realTime = LeaseClock.system().newScheduler("leasehold-checkpoint")) {
+            realTime.schedule(() -> settled.complete(null), SETTLING);
+            settled.join();
+        }
+    }
+
     /** Whether restores are told to this process at all. */
     boolean isRegistered() {
         return resource != null;
@@ -62,6 +80,7 @@ final class CheckpointHook {
 
     /** The client is closed; a later restore concerns it no more. */
     void forget() {
+        onCheckpoint = () -> {};
         onRestore = () -> {};
     }
 
@@ -71,6 +90,10 @@ final class CheckpointHook {
             Class<?> contextType = Class.forName(library + ".Context", true, loader);
             Object proxy = Proxy.newProxyInstance(
                     loader, new Class<?>[] {resourceType}, (self, method, arguments) -> switch (method.getName()) {
+                        case "beforeCheckpoint" -> {
+                            onCheckpoint.run();
+                            yield null;
+                        }
                         case "afterRestore" -> {
                             onRestore.run();
                             yield null;

@@ -1,6 +1,5 @@
 package io.leasehold.client;
 
-import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
@@ -12,6 +11,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -48,7 +48,7 @@ final class Engine implements LeaseClient {
     private final ProviderConnection provider;
     private final ClientThreads threads;
     private final ValidityClock clock;
-    private final HolderId holder;
+    private final ClientName holder;
     private final OpenCalls calls = new OpenCalls();
     private final LeakDetector leaks = new LeakDetector();
     private final Releaser releaser;
@@ -62,11 +62,11 @@ final class Engine implements LeaseClient {
     private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-    Engine(EngineBuilder builder, ClientThreads threads, ProviderConnection provider) {
+    Engine(EngineBuilder builder, ClientName holder, ClientThreads threads, ProviderConnection provider) {
         this.provider = provider;
         this.threads = threads;
         this.clock = new ValidityClock(builder.clock());
-        this.holder = builder.holder == null ? HolderId.random() : builder.holder;
+        this.holder = holder;
         RandomGenerator random = builder.random;
         Supplier<LeaseId> leaseIds = () -> new LeaseId(random.nextLong(), random.nextLong());
         this.sweeps = new SweepSchedule(provider, threads);
@@ -78,7 +78,7 @@ final class Engine implements LeaseClient {
         this.leases = new HeldLeases(threads, clock, calls, leaks, keepAlive, releaser);
         Acquirer acquirer = new Acquirer(provider, threads, clock, calls, leaseIds, leases, releaser);
         this.waiters = new Waiters(provider, threads, clock, random, acquirer, releaser, builder.localTurns);
-        this.checkpointHook = new CheckpointHook(this::restoredFromCheckpoint);
+        this.checkpointHook = new CheckpointHook(this::prepareCheckpoint, this::restoredFromCheckpoint);
         // the JVM shuts down: no new work begins here, and the application ends what it has begun
         this.shutdownHook =
                 builder.stopsWaitingAtShutdown ? Optional.of(new ShutdownHook(waiters::stop)) : Optional.empty();
@@ -101,8 +101,22 @@ final class Engine implements LeaseClient {
         }
     }
 
+    private void prepareCheckpoint() {
+        beforeCheckpoint();
+        CheckpointHook.letDriverSettle();
+    }
+
+    void beforeCheckpoint() {
+        Optional<WriteLeaseProvider> opened = provider.detach();
+        leases.loseAll(); // must precede the close: a store may take that for the death of the holder
+        opened.ifPresent(WriteLeaseProvider::close);
+    }
+
+    /** This process may now be one of many copies. */
     void restoredFromCheckpoint() {
         leases.loseAll();
+        holder.renew();
+        provider.reconnect();
     }
 
     private int countHeld() {
@@ -111,7 +125,7 @@ final class Engine implements LeaseClient {
 
     private PendingAcquire caller(LeaseSpec spec, Duration timeout) {
         calls.requireNotClosed();
-        return new PendingAcquire(spec, timeout, provider.traits(), holder, clock, leaks);
+        return new PendingAcquire(spec, timeout, provider.traits(), holder.get(), clock, leaks);
     }
 
     @Override
@@ -225,6 +239,11 @@ final class Engine implements LeaseClient {
         watches.add(watch);
         watch.look();
         return watch;
+    }
+
+    @Override
+    public void keepLeasesAtShutdown() {
+        shutdownHook.ifPresent(ShutdownHook::close);
     }
 
     @Override

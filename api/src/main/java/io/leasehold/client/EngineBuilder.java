@@ -234,11 +234,11 @@ public final class EngineBuilder implements LeaseClient.Builder {
         if (opener == null) {
             throw new IllegalStateException("no provider is named; use uri, settings or provider");
         }
-        return newStore == null ? openEngine() : openMoving(opener, newStore);
+        return newStore == null ? openEngine(new ClientName(holder)) : openMoving(opener, newStore);
     }
 
     private LeaseClient openMoving(ProviderOpener old, ProviderOpener next) {
-        HolderId shared = holder == null ? HolderId.random() : holder;
+        ClientName shared = new ClientName(holder);
         String nameOfOld = backEnd.equals(OWN_PROVIDER) ? "the old store" : "the old store " + backEnd;
         return MovingClient.open(
                 () -> part(nameOfOld, old, closesProvider, shared),
@@ -250,12 +250,11 @@ public final class EngineBuilder implements LeaseClient.Builder {
     }
 
     /** Opens a client of one of the two stores, with the options of this builder. */
-    private Store part(String name, ProviderOpener store, boolean closes, HolderId shared) {
+    private Store part(String name, ProviderOpener store, boolean closes, ClientName shared) {
         EngineBuilder part = new EngineBuilder();
         part.backEnd = name;
         part.opener = store;
         part.closesProvider = closes;
-        part.holder = shared;
         part.callbackExecutor = Runnable::run;
         part.required.addAll(required);
         part.requestExecutor = requestExecutor;
@@ -267,13 +266,13 @@ public final class EngineBuilder implements LeaseClient.Builder {
         part.shareFrom = shareFrom;
         part.localTurns = localTurns;
         try {
-            return new Store(name, part.openEngine());
+            return new Store(name, part.openEngine(shared));
         } catch (LeaseUnavailableException e) {
             throw new LeaseUnavailableException(name + ": " + e.getMessage(), e);
         }
     }
 
-    private LeaseClient openEngine() {
+    private LeaseClient openEngine(ClientName name) {
         ClientThreads threads = new ClientThreads(this);
         ProviderConnection connection = new ProviderConnection(this, threads);
         try {
@@ -283,7 +282,7 @@ public final class EngineBuilder implements LeaseClient.Builder {
             } else {
                 connection.connect();
             }
-            return new Engine(this, threads, connection);
+            return new Engine(this, name, threads, connection);
         } catch (RuntimeException | Error e) {
             threads.close();
             connection.close();

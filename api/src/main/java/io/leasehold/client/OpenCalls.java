@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** The calls of a client that may be granted a key, or have one to free. A client that closes waits for them, so that it owes nothing afterwards. */
 final class OpenCalls {
 
-    static final String CLOSED = "this lease client is closed, or its JVM shuts down";
+    static final String CLOSED = "this lease client is closed, or its JVM shuts down"
+            + " (only a client with keepLeasesAtShutdown() waits for keys during a shutdown)";
 
     private final Set<CompletableFuture<Void>> calls = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isClosing = new AtomicBoolean();

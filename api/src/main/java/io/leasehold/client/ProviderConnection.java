@@ -31,12 +31,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * connection logs one line when the back end goes away, and one when it is back.
  *
  * <p>It can open the provider in the background. Until then the server looks unreachable to the client, so that waiters wait as they do in any
- * outage. They are woken as soon as the provider is open.
+ * outage. They are woken as soon as the provider is open. A checkpoint closes the provider, and the restore opens a new one in the same way.
  */
 final class ProviderConnection implements AutoCloseable {
 
@@ -62,8 +58,14 @@ final class ProviderConnection implements AutoCloseable {
     private final ClientThreads threads;
     private volatile @Nullable WriteLeaseProvider provider; // null until it is open
     private volatile Throwable connectFailure = new LeaseUnavailableException("the first attempt is under way");
-    private final Set<CompletableFuture<WriteLeaseProvider>> whenConnected = ConcurrentHashMap.newKeySet();
-    private final CountDownLatch firstAttempt = new CountDownLatch(1);
+    private final Hints hints = new Hints(() -> Optional.ofNullable(provider));
+    private volatile CountDownLatch firstAttempt = new CountDownLatch(1);
+
+    /** An attempt to connect that began before the last checkpoint counts no more. Written under the monitor. */
+    private volatile int checkpoints;
+
+    private volatile boolean isRestored;
+
     private volatile boolean isClosed;
     private volatile @Nullable Long silentSince; // written under the monitor
     private boolean outage;
@@ -74,18 +76,60 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     void connect() {
+        connect(checkpoints);
+    }
+
+    private void connect(int since) {
         WriteLeaseProvider opened = builder.openProvider(threads);
+        if (adopt(opened, since)) {
+            hints.connectedTo(opened);
+        } else if (builder.closesProvider) {
+            opened.close();
+        }
+    }
+
+    private synchronized boolean adopt(WriteLeaseProvider opened, int since) {
+        if (isClosed || since != checkpoints) {
+            return false;
+        }
         provider = opened;
-        whenConnected.forEach(waiting -> waiting.complete(opened));
-        if (isClosed) {
-            close();
+        return true;
+    }
+
+    /** Sends nothing more until {@link #reconnect}, and gives the provider for the caller to close. A provider that the application opened stays. */
+    synchronized Optional<WriteLeaseProvider> detach() {
+        if (!builder.closesProvider) {
+            return Optional.empty();
+        }
+        checkpoints++;
+        isRestored = false;
+        connectFailure = new LeaseUnavailableException("the connection was closed for a checkpoint");
+        Optional<WriteLeaseProvider> opened = Optional.ofNullable(provider);
+        provider = null;
+        return opened;
+    }
+
+    /** Does not block, because the provider may need a pool that the application resumes only after this call. */
+    void reconnect() {
+        if (builder.closesProvider) {
+            detach().ifPresent(WriteLeaseProvider::close); // in case the checkpoint was not announced
+            firstAttempt = new CountDownLatch(1);
+            isRestored = true;
+            connectInBackground();
         }
     }
 
     void connectInBackground() {
+        connectInBackground(checkpoints, firstAttempt);
+    }
+
+    private void connectInBackground(int since, CountDownLatch attempted) {
+        if (since != checkpoints) {
+            return;
+        }
         threads.request(() -> {
             try {
-                connect();
+                connect(since);
                 LOG.info("connected to {}", builder.backEnd);
             } catch (RuntimeException | Error e) {
                 if (LinkageErrors.isCauseOf(e)) {
@@ -101,9 +145,10 @@ final class ProviderConnection implements AutoCloseable {
                             e.toString());
                 }
                 connectFailure = e;
-                LeaseScheduler.Timer unused = threads.scheduler.schedule(this::connectInBackground, CONNECT_AGAIN);
+                LeaseScheduler.Timer unused =
+                        threads.scheduler.schedule(() -> connectInBackground(since, attempted), CONNECT_AGAIN);
             } finally {
-                firstAttempt.countDown();
+                attempted.countDown();
             }
         });
     }
@@ -113,6 +158,13 @@ final class ProviderConnection implements AutoCloseable {
             boolean unused = firstAttempt.await(TimeUnit.NANOSECONDS.convert(longest), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** The first requests after a restore wait for the connection, because the server is probably healthy. */
+    private void awaitReconnection() {
+        if (provider == null && isRestored) {
+            awaitFirstAttempt(READ_TIMEOUT);
         }
     }
 
@@ -210,6 +262,7 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     private <R> R send(String operation, Request<R> request) throws InterruptedException {
+        awaitReconnection();
         try {
             R result = Objects.requireNonNull(request.send(), "the provider answered null");
             if (silentSince != null) {
@@ -257,56 +310,17 @@ final class ProviderConnection implements AutoCloseable {
 
     /** Asks for hints that a record may have changed. Never throws: hints are not needed, only welcome (rule 9.4). */
     Watch watch(String key, Runnable mayHaveChanged) {
-        return watch(key, opened -> opened.watch(key, mayHaveChanged), mayHaveChanged);
+        return hints.watch(key, opened -> opened.watch(key, mayHaveChanged), mayHaveChanged);
     }
 
     /** Asks for hints that the key may be free. */
     Watch watchFree(String key, Runnable mayBeFree) {
-        return watch(key, opened -> opened.watchFree(key, mayBeFree), mayBeFree);
+        return hints.watch(key, opened -> opened.watchFree(key, mayBeFree), mayBeFree);
     }
 
     /** Asks for hints that the turn of our waiter may have come. */
     Watch watchTurn(String key, Runnable mayBeMyTurn) {
-        return watch(key, opened -> opened.watchTurn(key, mayBeMyTurn), mayBeMyTurn);
-    }
-
-    @SuppressWarnings("CollectionUndefinedEquality") // why: a future is only equal to itself
-    private Watch watch(String key, Function<WriteLeaseProvider, Watch> open, Runnable hint) {
-        WriteLeaseProvider opened = provider;
-        if (opened != null) {
-            return openWatch(key, open, opened);
-        }
-        CompletableFuture<WriteLeaseProvider> connection = new CompletableFuture<>();
-        CompletableFuture<Watch> watch = connection.thenApply(late -> {
-            Watch begun = openWatch(key, open, late);
-            hint.run(); // also for a provider that never hints: somebody waits for exactly this connection
-            return begun;
-        });
-        whenConnected.add(connection);
-        WriteLeaseProvider meanwhile = provider;
-        if (meanwhile != null) {
-            connection.complete(meanwhile);
-        }
-        return () -> {
-            whenConnected.remove(connection);
-            CompletableFuture<Void> unused = watch.thenAccept(Watch::close);
-        };
-    }
-
-    private static Watch openWatch(String key, Function<WriteLeaseProvider, Watch> open, WriteLeaseProvider provider) {
-        try {
-            Watch watch = Objects.requireNonNull(open.apply(provider), "the provider answered null");
-            return () -> {
-                try {
-                    watch.close();
-                } catch (RuntimeException | Error e) {
-                    LOG.warn("the watch of '{}' did not close in order", key, e);
-                }
-            };
-        } catch (RuntimeException | Error e) {
-            LOG.warn("'{}' cannot be watched; it is looked at now and then", key, e);
-            return Watch.NONE;
-        }
+        return hints.watch(key, opened -> opened.watchTurn(key, mayBeMyTurn), mayBeMyTurn);
     }
 
     ProviderTraits traits() {
@@ -327,13 +341,16 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     Optional<LeaseAdmin> admin() {
+        awaitReconnection();
         return connected().admin();
     }
 
     /** Closes the provider, unless the application opened it. */
     @Override
     public void close() {
-        isClosed = true;
+        synchronized (this) {
+            isClosed = true;
+        }
         WriteLeaseProvider opened = provider;
         if (opened != null && builder.closesProvider) {
             opened.close();

@@ -78,6 +78,11 @@ final class ValidityClock {
         life++;
     }
 
+    /** Whether a checkpoint was taken since, so that other processes may remember the same moment. */
+    boolean isBeforeCheckpoint(Start start) {
+        return start.life() != life;
+    }
+
     /** Whether the window is still open. Neither blocks nor allocates unless the clocks have drifted apart. */
     boolean covers(ValidityWindow window) {
         return remaining(window) > 0;

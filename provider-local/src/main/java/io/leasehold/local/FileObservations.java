@@ -1,6 +1,7 @@
 package io.leasehold.local;
 
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseId;
 import io.leasehold.recordstore.RecordStoreProvider.Observations;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,7 +11,6 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Observations that outlive the process, for commands that try once and end: one small file per key with the boot, the time since
@@ -65,7 +65,7 @@ record FileObservations(Path directory, LeaseClock clock, String scope) implemen
     }
 
     private static void remember(Path file, String sighting) {
-        String random = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+        String random = HexFormat.of().toHexDigits(LeaseId.random().low());
         Path temporary = file.resolveSibling(file.getFileName() + "." + random);
         try {
             Files.writeString(temporary, sighting);

@@ -3,6 +3,7 @@ package io.leasehold.local;
 import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
@@ -29,7 +30,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -136,7 +136,7 @@ final class FileRecordStore implements RecordStore {
         long base = mayBeLost ? file.get().newest().base() : 0;
         // a new file begins anywhere, so that no version comes again after the key was forgotten
         long version = file.isEmpty()
-                ? ThreadLocalRandom.current().nextLong(1, RecordFile.MAX_VERSION / 2)
+                ? 1 + Math.floorMod(LeaseId.random().low(), RecordFile.MAX_VERSION / 2 - 1)
                 : expected.number() + 1;
         return write(file, new Entry(record.key(), version, base, payload), call::commit)
                 ? Written.as(Version.of(version))

@@ -8,6 +8,7 @@ import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
@@ -42,7 +43,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -143,8 +143,7 @@ final class RedisRecordStore implements RecordStore {
     private final String database;
 
     private final boolean believesClock;
-    private final String client =
-            HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+    private final String client = HexFormat.of().toHexDigits(LeaseId.random().low());
     private final AtomicLong writes = new AtomicLong();
     private final AtomicBoolean hasMailbox = new AtomicBoolean();
 

@@ -41,12 +41,12 @@ public final class MovingClient implements LeaseClient {
     private final Stores stores;
     private final MovingLeases leases;
     private final MovingView view;
-    private final HolderId holder;
+    private final Supplier<HolderId> holder;
     private final Executor callbacks;
     private final Optional<ExecutorService> ownThreads;
     private final Set<MovingWatch> watches = ConcurrentHashMap.newKeySet();
 
-    private MovingClient(Optional<Store> old, Store next, HolderId holder, Optional<Executor> callbacks) {
+    private MovingClient(Optional<Store> old, Store next, Supplier<HolderId> holder, Optional<Executor> callbacks) {
         this.ownThreads = callbacks.isPresent()
                 ? Optional.empty()
                 : Optional.of(Executors.newCachedThreadPool(MovingClient::daemon));
@@ -72,7 +72,7 @@ public final class MovingClient implements LeaseClient {
     public static LeaseClient open(
             Supplier<Store> old,
             Store next,
-            HolderId holder,
+            Supplier<HolderId> holder,
             Optional<Executor> callbacks,
             List<LeaseListener> listeners,
             boolean waitsForStores) {
@@ -176,7 +176,7 @@ public final class MovingClient implements LeaseClient {
 
     @Override
     public CompletableFuture<Lease> acquireAsync(LeaseSpec spec, Duration timeout) {
-        return new MovingAcquire(stores, leases, spec, holder, Durations.min(timeout, FOREVER)).start();
+        return new MovingAcquire(stores, leases, spec, holder.get(), Durations.min(timeout, FOREVER)).start();
     }
 
     @Override
@@ -261,6 +261,14 @@ public final class MovingClient implements LeaseClient {
 
     private static WaitBound sum(WaitBound one, WaitBound other) {
         return new WaitBound(one.fixed().plus(other.fixed()), Math.min(1, one.shareOfTtl() + other.shareOfTtl()));
+    }
+
+    @Override
+    public void keepLeasesAtShutdown() {
+        stores.next.client().keepLeasesAtShutdown();
+        if (!stores.isSwitched()) {
+            stores.old().client().keepLeasesAtShutdown();
+        }
     }
 
     @Override

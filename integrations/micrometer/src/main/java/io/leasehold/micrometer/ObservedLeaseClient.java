@@ -214,6 +214,11 @@ public final class ObservedLeaseClient implements LeaseClient {
     }
 
     @Override
+    public void keepLeasesAtShutdown() {
+        client.keepLeasesAtShutdown();
+    }
+
+    @Override
     public boolean isClosed() {
         return client.isClosed();
     }

@@ -68,19 +68,21 @@ class CheckpointHookTest {
     void r11_3_aRestoreRunsTheHookUntilItIsForgotten() throws Exception {
         ClassLoader loader = loaderWithCrac();
         AtomicInteger restores = new AtomicInteger();
-        CheckpointHook hook = new CheckpointHook(loader, restores::incrementAndGet);
+        AtomicInteger checkpoints = new AtomicInteger();
+        CheckpointHook hook = new CheckpointHook(loader, checkpoints::incrementAndGet, restores::incrementAndGet);
         assertThat(hook.isRegistered()).isTrue();
         Class<?> core = Class.forName("org.crac.Core", true, loader);
         core.getMethod("restore").invoke(null);
         assertThat(restores).hasValue(1);
         hook.forget();
         core.getMethod("restore").invoke(null);
+        assertThat(checkpoints).hasValue(1);
         assertThat(restores).hasValue(1);
     }
 
     @Test
     void withoutSuchALibraryThereIsNoHook() {
-        assertThat(new CheckpointHook(getClass().getClassLoader(), () -> {}).isRegistered())
+        assertThat(new CheckpointHook(getClass().getClassLoader(), () -> {}, () -> {}).isRegistered())
                 .isFalse();
     }
 }
