@@ -133,6 +133,14 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
         hints.forEach(hint -> hint.listener().run());
     }
 
+    /** As {@link #heal()}, and the requests that were held back never arrive. */
+    void reset() {
+        synchronized (this) {
+            held.clear();
+        }
+        heal();
+    }
+
     /** Loses every hint until {@link #heal()}. */
     public void dropHints() {
         deaf = true;

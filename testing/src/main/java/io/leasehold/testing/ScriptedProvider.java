@@ -9,6 +9,7 @@ import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import java.time.Duration;
+import java.util.Map;
 
 /**
  * A provider for tests of what happens when things go wrong. It keeps records in memory, by the protocol of all our providers, and
@@ -51,6 +52,19 @@ public final class ScriptedProvider extends FlakyProvider {
     /** Stores a record whatever was there before. It counts as a heartbeat. */
     public void put(LeaseRecord record) {
         store.put(record);
+    }
+
+    /** Frees a key and drops its attributes, unless somebody writes it at this moment. Its tokens go on growing. */
+    void free(String key) {
+        store.read(key, Duration.ZERO).ifPresent(found -> {
+            LeaseRecord free = found.record().toBuilder()
+                    .free()
+                    .unreserved()
+                    .unrevoked()
+                    .attributes(Map.of())
+                    .build();
+            RecordStore.Written unused = store.compareAndSet(key, found.version(), free, Duration.ZERO);
+        });
     }
 
     /** {@return the stored record; it has generation 0 if there is none} */

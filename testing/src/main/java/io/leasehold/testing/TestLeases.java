@@ -3,12 +3,19 @@ package io.leasehold.testing;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseSpec;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Leases for an application's own tests: a client on a manual clock, over a back end in memory, and the ways to lose a
@@ -30,8 +37,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * every place of a longer piece of code, repeat it with 1, 2, 3 ... until {@link #looks()} stays below.
  *
  * <p>No time passes but by {@link #advance}, {@link #pause} and what builds on them, and nothing sleeps: requests and callbacks run
- * on the thread that causes them. A call that waits, such as {@link LeaseClient#acquire}, therefore returns only if the key is free
- * or another thread moves the clock. Thread-safe.
+ * on the thread that causes them. A call that waits, such as {@link LeaseClient#acquire}, therefore returns when the key is free
+ * or another thread moves the clock.
+ *
+ * <p>If nobody does that, a wait with a timeout still ends: the clock advances to the timeout after five seconds of real time for a key of
+ * {@link #takeOver}, and for any other key when the timeout has also passed in real time. Thread-safe.
  */
 public final class TestLeases implements AutoCloseable {
 
@@ -43,11 +53,26 @@ public final class TestLeases implements AutoCloseable {
     private final ScriptedProvider provider = new ScriptedProvider(clock);
     private final Map<Integer, Event> events = new ConcurrentHashMap<>();
     private final List<LeaseClient> opened = new ArrayList<>();
-    private final LeaseClient rival = newClient(RIVAL);
-    private final LeaseClient client = Observed.client(newClient(APPLICATION), this::looked);
+    private final StalledWaits waits;
+    private final LeaseClient rival;
+    private final LeaseClient client;
+
+    /** Ends what the running tests have opened, the newest first. */
+    private final Deque<Runnable> leftovers = new ConcurrentLinkedDeque<>();
+
+    /** The keys that were asked for since the last reset, but not by an election or by partitions. */
+    private final Set<String> usedKeys = ConcurrentHashMap.newKeySet();
+
+    private final Object tests = new Object();
+    private final AtomicInteger runningTests = new AtomicInteger();
+    private int looksBeforeTests; // guarded by tests
     private int looks;
 
-    private TestLeases() {}
+    TestLeases(LeaseClock realTime) {
+        waits = new StalledWaits(clock, realTime);
+        rival = newClient(RIVAL);
+        client = Observed.client(newClient(APPLICATION), this::looked);
+    }
 
     /** What happens between two lines of the application. */
     @FunctionalInterface
@@ -62,7 +87,7 @@ public final class TestLeases implements AutoCloseable {
 
     /** A back end that has granted nothing yet, and a client of it. */
     public static TestLeases open() {
-        return new TestLeases();
+        return new TestLeases(LeaseClock.system());
     }
 
     /** What the code under test is given, in place of the client that it opens in production. Closed with this object. */
@@ -175,12 +200,72 @@ public final class TestLeases implements AutoCloseable {
         synchronized (opened) {
             opened.add(made);
         }
-        return made;
+        return new TrackedClient(made, waits, this::isTakenOver, usedKeys::add, this::endWithTest).proxy();
+    }
+
+    private boolean isTakenOver(String key) {
+        return rival.held().stream().anyMatch(lease -> lease.key().equals(key));
+    }
+
+    private void endWithTest(Runnable end) {
+        if (runningTests.get() > 0) {
+            leftovers.push(end);
+        }
+    }
+
+    /**
+     * Begins one of several tests that share this object. Closing the result undoes that test: it releases the leases that were acquired since, ends
+     * minimum holds, forgets scheduled runs, drops the faults and events that have not happened, and sets {@link #looks()} back.
+     *
+     * <p>Earlier leases stay, and so do elections and partitions. Tokens go on growing, and the clock does not go back. If tests overlap, all are undone
+     * when the last one ends.
+     */
+    public AutoCloseable beginTest() {
+        synchronized (tests) {
+            if (runningTests.getAndIncrement() == 0) {
+                looksBeforeTests = looks();
+            }
+        }
+        AtomicBoolean isOpen = new AtomicBoolean(true);
+        return () -> {
+            synchronized (tests) {
+                if (isOpen.getAndSet(false) && runningTests.decrementAndGet() == 0) {
+                    reset();
+                }
+            }
+        };
+    }
+
+    private void reset() {
+        events.clear();
+        provider.reset();
+        while (!leftovers.isEmpty()) {
+            leftovers.pop().run();
+        }
+        advance(Duration.ZERO); // the holders of lost leases are told
+        freeKeysThatNobodyHolds();
+        waits.reset();
+        synchronized (this) {
+            looks = looksBeforeTests;
+        }
+    }
+
+    /** Such a key has a minimum hold, the note of a scheduled run, a reservation, or a lease whose release was lost. */
+    private void freeKeysThatNobodyHolds() {
+        Set<String> keys = new HashSet<>(usedKeys);
+        usedKeys.removeAll(keys);
+        List<LeaseClient> clients;
+        synchronized (opened) {
+            clients = List.copyOf(opened);
+        }
+        clients.forEach(each -> each.held().forEach(lease -> keys.remove(lease.key())));
+        keys.forEach(provider::free);
     }
 
     /** Closes all clients, after healing the back end. */
     @Override
     public void close() {
+        waits.close();
         provider.heal();
         synchronized (opened) {
             opened.forEach(LeaseClient::close);
