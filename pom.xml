@@ -130,8 +130,10 @@
     <!-- For recipes of the guide: the versions of the oldest Spring Boot. -->
     <flyway.version>11.7.2</flyway.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
+    <jedis.version>6.0.0</jedis.version>
     <liquibase.version>4.31.1</liquibase.version>
     <quartz.version>2.5.2</quartz.version>
+    <spring-data-redis.version>3.5.13</spring-data-redis.version>
     <kubernetes-client.version>7.5.2</kubernetes-client.version>
     <lincheck.version>3.7</lincheck.version>
     <hikaricp.version>6.3.3</hikaricp.version>

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
 
 /** Decides whether a call of a {@link Leased} method runs, and acquires its lease. A {@link ScheduledJob} decides for a firing. */
 final class Admission {
@@ -28,7 +29,7 @@ final class Admission {
     private final Supplier<LeaseClient> client;
     private final Supplier<LeaseSpecs> specs;
     private final Consumer<LeaseSkippedEvent> onSkip;
-    private final String instance = UUID.randomUUID().toString();
+    private final Set<Method> warnedOfSkips = ConcurrentHashMap.newKeySet();
     private final KnownPermits permits = new KnownPermits();
 
     /** The scheduled methods of all beans, by the text of their key. */
@@ -40,6 +41,7 @@ final class Admission {
     private volatile Clock clock = Clock.systemUTC();
     private volatile Optional<Duration> atMostFor = Optional.empty();
     private volatile boolean isStopping;
+    private volatile String instance = UUID.randomUUID().toString();
 
     Admission(Supplier<LeaseClient> client, Supplier<LeaseSpecs> specs, Consumer<LeaseSkippedEvent> onSkip) {
         this.client = client;
@@ -55,12 +57,14 @@ final class Admission {
         this.atMostFor = atMostFor;
     }
 
-    void setStopping(boolean isStopping) {
-        this.isStopping = isStopping;
+    /** Draws a new id, because this process may be one of several copies of a snapshot. */
+    void start() {
+        instance = UUID.randomUUID().toString();
+        isStopping = false;
     }
 
-    boolean isStopping() {
-        return isStopping;
+    void stop() {
+        isStopping = true;
     }
 
     void register(String beanName, LeasedMethod method) {
@@ -164,7 +168,17 @@ final class Admission {
             }
             boolean isSurprising = !method.waitFor().isZero() || LeaseScope.hasInherited(method.scopeOf(key));
             Consumer<String> log = isSurprising ? LOG::warn : isFiring ? LOG::info : LOG::debug;
-            log.accept(method.method().getName() + " is skipped: " + refusal.getMessage());
+            String skipped = method.method().getName() + " is skipped: " + refusal.getMessage();
+            if (!warnedOfSkips.contains(method.method())
+                    && method.isSkippedUnasked()
+                    && warnedOfSkips.add(method.method())) {
+                LOG.warn(
+                        "{}. No scheduler made this call, and its caller is not told. Give @Leased of {} a waitFor and ifTaken = THROW, or ifTaken = SKIP if that is meant",
+                        skipped,
+                        ClassUtils.getQualifiedMethodName(method.method()));
+            } else {
+                log.accept(skipped);
+            }
             return skip(Reason.KEY_TAKEN);
         }
 

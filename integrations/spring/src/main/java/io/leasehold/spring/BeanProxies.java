@@ -5,6 +5,8 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.AopConfigException;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
+import org.springframework.core.NativeDetector;
+import org.springframework.util.ClassUtils;
 
 /** Intercepts one method of a bean of somebody else. */
 final class BeanProxies {
@@ -12,22 +14,42 @@ final class BeanProxies {
     private BeanProxies() {}
 
     /** The proxy has the bean's class if that can be extended, and else its interfaces. */
-    static Object intercept(Object bean, String method, MethodInterceptor interceptor) {
+    static Object intercept(Object bean, Class<?> role, String method, MethodInterceptor interceptor) {
         if (!Modifier.isFinal(bean.getClass().getModifiers())) {
             try {
-                return proxy(bean, method, interceptor, true);
-            } catch (AopConfigException e) {
-                // such as a class with only private constructors
+                ProxyFactory factory = new ProxyFactory(bean);
+                factory.setProxyTargetClass(true);
+                return proxy(factory, bean, method, interceptor);
+            } catch (AopConfigException | UnsupportedOperationException e) {
+                // such as a class with only private constructors, or one that AOT has not seen
             }
         }
-        return proxy(bean, method, interceptor, false);
+        ProxyFactory factory = new ProxyFactory(bean);
+        if (NativeDetector.inNativeImage()) {
+            factory.setInterfaces(role); // the only ones that the hints can name
+        }
+        return proxy(factory, bean, method, interceptor);
     }
 
-    private static Object proxy(Object bean, String method, MethodInterceptor interceptor, boolean extendsClass) {
+    /** Generates the class that {@link #intercept} will need for a bean of this type. */
+    static Class<?> proxyClass(Class<?> type) {
+        if (type.isInterface() || Modifier.isFinal(type.getModifiers())) {
+            return type;
+        }
+        ProxyFactory factory = new ProxyFactory();
+        factory.setTargetClass(type);
+        factory.setInterfaces(ClassUtils.getAllInterfacesForClass(type));
+        factory.setProxyTargetClass(true);
+        try {
+            return factory.getProxyClass(type.getClassLoader());
+        } catch (AopConfigException e) {
+            return type;
+        }
+    }
+
+    private static Object proxy(ProxyFactory factory, Object bean, String method, MethodInterceptor interceptor) {
         NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor(interceptor);
         advisor.setMappedName(method);
-        ProxyFactory factory = new ProxyFactory(bean);
-        factory.setProxyTargetClass(extendsClass);
         factory.addAdvisor(advisor);
         return factory.getProxy(bean.getClass().getClassLoader());
     }

@@ -114,13 +114,23 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
         if (!(advised instanceof DataSource source) || advised instanceof TransactionAwareDataSourceProxy) {
             return advised;
         }
-        return BeanProxies.intercept(source, "getConnection", call -> {
+        return BeanProxies.intercept(source, DataSource.class, "getConnection", call -> {
             Object result = call.proceed();
             return result instanceof Connection connection
                     ? FencedConnection.of(
                             connection, new ConnectionFence(connection, Optional.of(source), timeout, onRefusal))
                     : result;
         });
+    }
+
+    /** Lets Spring's AOT engine generate the proxies of data sources. */
+    @Override
+    public Class<?> determineBeanType(Class<?> beanClass, String beanName) {
+        Class<?> advised = super.determineBeanType(beanClass, beanName);
+        return DataSource.class.isAssignableFrom(advised)
+                        && !TransactionAwareDataSourceProxy.class.isAssignableFrom(advised)
+                ? BeanProxies.proxyClass(advised)
+                : advised;
     }
 
     /** An exception here would leave the connection bound to the thread. So the commit throws it. */

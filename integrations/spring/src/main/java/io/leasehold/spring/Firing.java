@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import java.lang.reflect.Method;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
@@ -17,6 +18,18 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
 record Firing(Instant time, Optional<Instant> next, String schedule, String task) {
 
     private static final ThreadLocal<@Nullable Firing> OF_THREAD = new ThreadLocal<>();
+
+    private static final Pattern SCHEDULERS = Pattern.compile(
+            "org\\.springframework\\.scheduling\\.support\\..*Runnable|org\\.quartz\\..*|java\\.util\\.TimerThread"
+                    + "|.*\\$ScheduledFutureTask|.*\\.SimpleAsyncTaskScheduler");
+
+    /** Whether any scheduler runs the present task, also with a period. */
+    static boolean isOnSchedulerThread() {
+        return current().isPresent()
+                || StackWalker.getInstance()
+                        .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                                .anyMatch(SCHEDULERS.asMatchPredicate()));
+    }
 
     static Optional<Firing> current() {
         return Optional.ofNullable(OF_THREAD.get());

@@ -3,7 +3,9 @@ package io.leasehold.spring;
 import io.leasehold.LeaseSpec;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.expression.BeanFactoryResolver;
@@ -53,10 +55,7 @@ final class KeyExpression {
         if (node instanceof VariableReference) {
             String name = node.toStringAST().substring(1);
             String[] known = NAMES.getParameterNames(method);
-            boolean isByPosition =
-                    name.matches("[ap][0-9]{1,3}") && Integer.parseInt(name.substring(1)) < method.getParameterCount();
-            boolean isByName = known != null && Arrays.asList(known).contains(name);
-            if (!isByPosition && !isByName && !name.equals("this") && !name.equals("root")) {
+            if (!variables().containsKey(name) && !name.equals("this") && !name.equals("root")) {
                 throw new IllegalArgumentException("the key uses #" + name + ", but "
                         + (known == null
                                 ? "the class has no names of parameters; compile it with -parameters, or write #p0"
@@ -66,6 +65,25 @@ final class KeyExpression {
         for (int i = 0; i < node.getChildCount(); i++) {
             requireKnownVariables(node.getChild(i));
         }
+    }
+
+    /** The declared types of the parameters, by each name that an expression can use for them. */
+    Map<String, Class<?>> variables() {
+        Map<String, Class<?>> variables = new LinkedHashMap<>();
+        String[] names = NAMES.getParameterNames(method);
+        Class<?>[] types = method.getParameterTypes();
+        for (int i = 0; i < types.length; i++) {
+            variables.put("a" + i, types[i]);
+            variables.put("p" + i, types[i]);
+            if (names != null && i < names.length && names[i] != null) {
+                variables.put(names[i], types[i]);
+            }
+        }
+        return variables;
+    }
+
+    List<Expression> parts() {
+        return parts;
     }
 
     /** Whether all calls have the same key. */

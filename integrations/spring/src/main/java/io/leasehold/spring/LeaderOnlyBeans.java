@@ -21,6 +21,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -38,7 +39,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** Makes {@link LeaderOnly} work. Declare it as a bean; the Spring Boot starter does. It takes part in one election for each key. */
 public final class LeaderOnlyBeans
-        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ContextStartedEvent> {
+        implements SmartLifecycle, BeanNameAware, SmartInitializingSingleton, ApplicationListener<ContextStartedEvent> {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
@@ -49,6 +50,8 @@ public final class LeaderOnlyBeans
     private final Consumer<LeaderElection> onStart;
     private final Map<String, List<Lifecycle>> byKey = new TreeMap<>();
     private final List<LeaderElection> elections = new ArrayList<>();
+    private Optional<String> ownName = Optional.empty();
+    private boolean wasStopped;
 
     /**
      * Finds the beans when all of them are there.
@@ -70,6 +73,11 @@ public final class LeaderOnlyBeans
         this.beans = beans;
         this.events = events;
         this.onStart = onStart;
+    }
+
+    @Override
+    public void setBeanName(String name) {
+        ownName = Optional.of(name);
     }
 
     /**
@@ -97,8 +105,13 @@ public final class LeaderOnlyBeans
                             + "' depends on it; make it a SmartLifecycle whose isAutoStartup() returns false");
                 });
             }
-            byKey.computeIfAbsent(keyOf(name, annotation), key -> new ArrayList<>())
-                    .add(lifecycle);
+            if (bean instanceof SmartLifecycle) {
+                // after a checkpoint, Spring starts what it has stopped itself, so the election has to stop first
+                factory().ifPresent(factory -> ownName.ifPresent(own -> factory.registerDependentBean(name, own)));
+            }
+            String key = keyOf(name, annotation);
+            StoreLimits.require(client, specs.of(key), "the @LeaderOnly bean '" + name + "'");
+            byKey.computeIfAbsent(key, same -> new ArrayList<>()).add(lifecycle);
         });
     }
 
@@ -177,6 +190,9 @@ public final class LeaderOnlyBeans
     @Override
     public synchronized void start() {
         byKey.forEach((key, led) -> {
+            if (wasStopped) {
+                stopAll(led); // Spring may have restarted one that it stopped for the sake of another bean
+            }
             LeaderElection election = LeaderElection.start(client, specs.of(key), new Leading(key, led));
             elections.add(election);
             onStart.accept(election);
@@ -188,6 +204,7 @@ public final class LeaderOnlyBeans
     public synchronized void stop() {
         elections.forEach(LeaderElection::close);
         elections.clear();
+        wasStopped = true;
     }
 
     @Override

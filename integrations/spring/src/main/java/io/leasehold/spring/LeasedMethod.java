@@ -55,6 +55,7 @@ final class LeasedMethod {
     private final boolean isShortLived;
     private final long crons;
     private final boolean hasPeriod;
+    private final boolean hasFixedRate;
 
     /**
      * Reads the annotation.
@@ -77,7 +78,10 @@ final class LeasedMethod {
             this.ttl = values.duration("ttl", leased.ttl());
             LeaseSpec unused = spec(LeaseSpec.of("any"));
         } catch (RuntimeException e) {
-            throw new IllegalStateException("@Leased of " + method + " is wrong: " + e.getMessage(), e);
+            throw new LeaseSetupException(
+                    "@Leased of " + method + " is wrong: " + e.getMessage(),
+                    "Correct the annotation. A key with a parameter looks like \"order/#{#id}\", and a duration like \"30s\".",
+                    e);
         }
         this.ifTaken = leased.ifTaken();
         this.interrupt = leased.interrupt();
@@ -87,6 +91,9 @@ final class LeasedMethod {
         this.crons =
                 schedules.stream().filter(schedule -> isCron(schedule, beans)).count();
         this.hasPeriod = schedules.stream().anyMatch(schedule -> schedule.cron().isEmpty());
+        this.hasFixedRate = schedules.stream()
+                .anyMatch(schedule ->
+                        schedule.fixedRate() >= 0 || !schedule.fixedRateString().isEmpty());
         refuseIf(ttl.filter(Duration::isZero).isPresent(), "its ttl is zero");
         refuseIf(
                 waitFor.isPresent() && hasCron(),
@@ -176,7 +183,8 @@ final class LeasedMethod {
 
     private void refuseIf(boolean mistake, String why) {
         if (mistake) {
-            throw new IllegalStateException("Spring cannot run " + method + " under a lease: " + why);
+            throw new LeaseSetupException(
+                    "Spring cannot run " + method + " under a lease: " + why, "Change the method or its annotations.");
         }
     }
 
@@ -235,6 +243,21 @@ final class LeasedMethod {
 
     boolean hasSeveralCrons() {
         return crons > 1;
+    }
+
+    boolean hasFixedRate() {
+        return hasFixedRate;
+    }
+
+    boolean namesAtLeastFor() {
+        return atLeastFor.isPresent();
+    }
+
+    /** Whether somebody may rely on the call of this thread, and has not asked that it be skipped. */
+    boolean isSkippedUnasked() {
+        // a reactive call learns of its refusal on another thread than the scheduler's
+        boolean mayBeScheduled = kind != Kind.BLOCKING && (hasCron() || hasPeriod);
+        return ifTaken == Leased.IfTaken.DEFAULT && !mayBeScheduled && !Firing.isOnSchedulerThread();
     }
 
     boolean hasPeriod() {

@@ -5,12 +5,18 @@ import io.leasehold.LeaseSpec;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
@@ -18,7 +24,9 @@ import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ApplicationEventPublisherAware;
 import org.springframework.context.SmartLifecycle;
@@ -27,6 +35,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.TaskScheduler;
+import org.springframework.util.ClassUtils;
 
 /**
  * Makes {@link Leased} work. Declare it as a bean, with a static method:
@@ -43,12 +52,14 @@ import org.springframework.scheduling.TaskScheduler;
  * managers, schedulers and executors.
  *
  * <p>When the application stops, it first waits for the methods that run under a lease, for as long as Spring lets each phase of the shutdown take.
+ * Calls go on getting their leases until Spring closes the client, which it does after it has destroyed the beans with such methods.
  */
 public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
-        implements SmartLifecycle, ApplicationEventPublisherAware {
+        implements SmartLifecycle, SmartInitializingSingleton, ApplicationEventPublisherAware {
 
     private static final long serialVersionUID = 1L;
 
+    private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
     private static final String CONFIGURER = "leaseholdSchedulingConfigurer";
 
     private final transient Map<Method, LeasedMethod> methods = new ConcurrentHashMap<>();
@@ -56,9 +67,18 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     private transient ApplicationEventPublisher events = event -> {};
     private final transient Admission admission;
     private final transient LeasedInterceptor interceptor;
+    private final transient ObjectProvider<LeaseClient> clients;
+    private final transient Supplier<LeaseSpecs> specs;
+    private final transient Set<String> leasedBeans = ConcurrentHashMap.newKeySet();
+    private transient Consumer<LeaseSetupException> onDoubt = mistake -> LOG.warn(mistake.getMessage());
+
+    /** Is kept from the start on, because Spring may not find the bean while it destroys others. */
+    private transient volatile Optional<LeaseClient> knownClient = Optional.empty();
+
+    private transient volatile boolean isRunning;
 
     /**
-     * Asks for the beans when the first method is called.
+     * Asks for the beans when all singletons exist, or when a method is called before that.
      *
      * @param client acquires the leases
      * @param specs how; {@link LeaseSpec#of(String)} if there is none
@@ -67,8 +87,9 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         setOrder(Ordered.LOWEST_PRECEDENCE - 1); // schedulers look for the bean that is intercepted
         setBeforeExistingAdvisors(true);
         setProxyTargetClass(true);
-        this.admission =
-                new Admission(client::getObject, () -> specs.getIfAvailable(() -> LeaseSpec::of), this::publish);
+        this.clients = client;
+        this.specs = () -> specs.getIfAvailable(() -> LeaseSpec::of);
+        this.admission = new Admission(() -> knownClient.orElseGet(client::getObject), this.specs, this::publish);
         this.interceptor = new LeasedInterceptor(admission, this::methodOf);
         this.advisor =
                 new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, Leased.class, true), interceptor);
@@ -90,6 +111,15 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
      */
     public void setAtMostFor(Duration atMostFor) {
         admission.setAtMostFor(LeaseSpec.of("any").atMostFor(atMostFor).atMostFor());
+    }
+
+    /**
+     * Says what happens at the start if an annotation works, but is probably wrong. By default, that is logged as a warning.
+     *
+     * @param handler may throw what it gets, which stops the application
+     */
+    public void onProbableMistake(Consumer<LeaseSetupException> handler) {
+        onDoubt = handler;
     }
 
     @Override
@@ -142,19 +172,63 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
      */
     @Override
     public @Nullable Object postProcessAfterInitialization(Object bean, String beanName) {
-        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
-        if (AnnotationUtils.isCandidateClass(type, Leased.class)) {
-            MethodIntrospector.selectMethods(
-                            type, (Method method) -> AnnotatedElementUtils.hasAnnotation(method, Leased.class))
-                    .forEach(method -> admission.register(beanName, read(method)));
+        for (LeasedMethod method : methodsOf(AopProxyUtils.ultimateTargetClass(bean))) {
+            admission.register(beanName, method);
+            leasedBeans.add(beanName);
+        }
+        if (bean instanceof LeaseClient client) {
+            client.keepLeasesAtShutdown();
         }
         Object advised = super.postProcessAfterInitialization(bean, beanName);
         return advised instanceof TaskScheduler scheduler ? TriggeredTask.watch(scheduler) : advised;
     }
 
+    private List<LeasedMethod> methodsOf(Class<?> type) {
+        return !AnnotationUtils.isCandidateClass(type, Leased.class)
+                ? List.of()
+                : MethodIntrospector.selectMethods(
+                                type, (Method method) -> AnnotatedElementUtils.hasAnnotation(method, Leased.class))
+                        .stream()
+                        .map(this::read)
+                        .toList();
+    }
+
+    /** Lets Spring's AOT engine generate the proxies of schedulers. */
+    @Override
+    public Class<?> determineBeanType(Class<?> beanClass, String beanName) {
+        Class<?> advised = super.determineBeanType(beanClass, beanName);
+        return TaskScheduler.class.isAssignableFrom(advised) ? BeanProxies.proxyClass(advised) : advised;
+    }
+
+    /**
+     * Checks the methods of all beans, also of lazy ones.
+     *
+     * @throws LeaseSetupException if no call of one of them can work
+     */
+    @Override
+    public void afterSingletonsInstantiated() {
+        knownClient = Optional.ofNullable(clients.getIfUnique());
+        if (beans.orElseThrow() instanceof ConfigurableListableBeanFactory factory) {
+            for (String name : factory.getBeanDefinitionNames()) {
+                boolean isLater = !factory.containsSingleton(name)
+                        && !factory.getBeanDefinition(name).isAbstract();
+                Class<?> type = isLater ? factory.getType(name, false) : null;
+                if (type != null
+                        && !type.isInterface()
+                        && !methodsOf(ClassUtils.getUserClass(type)).isEmpty()) {
+                    leasedBeans.add(name);
+                }
+            }
+            ShutdownOrder.closeClientsLast(factory, leasedBeans);
+        }
+        List.copyOf(methods.values())
+                .forEach(new StartupCheck(beans.orElseThrow(), knownClient, specs, onDoubt)::check);
+    }
+
     @Override
     public void start() {
-        admission.setStopping(false);
+        admission.start();
+        isRunning = true;
     }
 
     @Override
@@ -164,12 +238,13 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
 
     @Override
     public void stop(Runnable callback) {
-        admission.setStopping(true);
+        isRunning = false;
+        admission.stop();
         interceptor.afterCalls(callback);
     }
 
     @Override
     public boolean isRunning() {
-        return !admission.isStopping();
+        return isRunning;
     }
 }

@@ -34,7 +34,8 @@ final class TriggeredTask implements SchedulingAwareRunnable, Trigger {
 
     /** Returns a scheduler that puts one of these around each task with a trigger. */
     static TaskScheduler watch(TaskScheduler scheduler) {
-        return (TaskScheduler) BeanProxies.intercept(scheduler, "schedule", TriggeredTask::schedule);
+        return (TaskScheduler)
+                BeanProxies.intercept(scheduler, TaskScheduler.class, "schedule", TriggeredTask::schedule);
     }
 
     private static @Nullable Object schedule(MethodInvocation call) throws Throwable {

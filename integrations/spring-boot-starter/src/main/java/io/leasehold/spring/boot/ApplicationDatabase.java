@@ -1,77 +1,190 @@
 package io.leasehold.spring.boot;
 
 import io.leasehold.ProviderSettings;
-import io.leasehold.spi.WriteLeaseProviderFactory;
+import java.net.URL;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Wrapper;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /** Finds out how the application reaches its database, so that the leases get connections of their own to it. */
 final class ApplicationDatabase {
 
     private static final String HIDDEN_BY_TOMCAT = "Password not available as DataSource/JMX operation.";
 
-    private final Optional<BeanWrapper> pool;
+    private static final String URL = "spring.datasource.url";
+    private static final int MOST_WRAPPERS = 8;
+
+    private final Optional<DataSource> bean;
     private final Environment properties;
 
     /** Asks the data source first: a test container or a cloud binding sets no properties. */
     ApplicationDatabase(BeanFactory beans, Environment properties) {
-        this.pool = Optional.ofNullable(beans.getBeanProvider(DataSource.class).getIfUnique())
-                .map(BeanWrapperImpl::new);
+        this.bean = Optional.ofNullable(beans.getBeanProvider(DataSource.class).getIfUnique());
         this.properties = properties;
     }
 
-    static boolean hasProvider() {
-        return WriteLeaseProviderFactory.installed().stream()
-                .anyMatch(factory -> factory.scheme().equals("jdbc"));
+    /** Gives the data source if it has taken the place of the configured database, and does not tell how to connect there. */
+    Optional<DataSource> replacement() {
+        return bean.filter(source -> urlOf(source).isEmpty())
+                .filter(source -> layers().anyMatch(ApplicationDatabase::isEmbedded)
+                        ? configuredUrl().isPresent() || TestRun.isStarting()
+                        : TestRun.isStarting() && leadsElsewhere(source));
     }
 
-    /** Whether a URI names a SQL database. */
-    static boolean isDatabase(String uri) {
-        String scheme = ProviderSettings.parse(uri).scheme();
-        return WriteLeaseProviderFactory.installed().stream()
-                .filter(factory -> factory.scheme().equals("jdbc"))
-                .anyMatch(factory -> scheme.equals("jdbc") || factory.aliases().contains(scheme));
+    private static boolean isEmbedded(Object source) {
+        return ClassUtils.getAllInterfacesAsSet(source).stream()
+                .anyMatch(
+                        type -> type.getName().equals("org.springframework.jdbc.datasource.embedded.EmbeddedDatabase"));
     }
 
-    /** Empty if the application names no database. */
-    Optional<ProviderSettings.Builder> settings() {
-        return text("url", "jdbcUrl", "url", "URL").map(url -> {
-            ProviderSettings.Builder settings = ProviderSettings.from(url);
+    private boolean leadsElsewhere(DataSource source) {
+        Optional<String> told = pool().flatMap(ApplicationDatabase::urlOf);
+        if (told.isPresent()) {
+            return !isConfigured(told.get());
+        }
+        try (Connection connection = source.getConnection()) {
+            return connection == null || !isConfigured(connection.getMetaData().getURL());
+        } catch (SQLException | RuntimeException e) {
+            // a routing data source has no target outside a request, and has replaced nothing
+            return layers().noneMatch(layer ->
+                    BeanProperties.read(layer, "resolvedDataSources").isPresent());
+        }
+    }
+
+    private Optional<String> configuredUrl() {
+        return Optional.ofNullable(properties.getProperty(URL));
+    }
+
+    private boolean isConfigured(String url) {
+        return configuredUrl().map(ApplicationDatabase::address).equals(Optional.of(address(url)));
+    }
+
+    private static String address(String url) {
+        return url.replaceFirst("(?s)[?;].*", "");
+    }
+
+    /** The bean, and what its proxies and wrappers delegate to. */
+    private Stream<Object> layers() {
+        return Stream.iterate(
+                        bean.map(Object.class::cast),
+                        Optional::isPresent,
+                        layer -> layer.flatMap(ApplicationDatabase::below))
+                .limit(MOST_WRAPPERS)
+                .flatMap(Optional::stream);
+    }
+
+    private static Optional<Object> below(Object wrapper) {
+        return BeanProperties.read(wrapper, "targetDataSource", "realDataSource", "dataSource")
+                .or(() -> Optional.ofNullable(AopProxyUtils.getSingletonTarget(wrapper)))
+                .or(() -> unwrapped(wrapper));
+    }
+
+    private static Optional<Object> unwrapped(Object wrapper) {
+        try {
+            Class<?> hikari = ClassUtils.forName("com.zaxxer.hikari.HikariDataSource", null);
+            return wrapper instanceof Wrapper source && !hikari.isInstance(source)
+                    ? Optional.ofNullable(source.unwrap(hikari))
+                    : Optional.empty();
+        } catch (ClassNotFoundException | SQLException | RuntimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Object> pool() {
+        return layers().filter(layer -> urlOf(layer).isPresent()).findFirst();
+    }
+
+    private static Optional<String> urlOf(Object pool) {
+        return BeanProperties.text(pool, "jdbcUrl", "url", "URL");
+    }
+
+    /**
+     * Gives what makes the settings with the credentials of the moment. Empty if the application names no database.
+     *
+     * @param overridden the names that the application sets itself
+     */
+    Optional<Supplier<ProviderSettings.Builder>> settings(Set<String> overridden) {
+        Optional<String> ofBean = bean.flatMap(ApplicationDatabase::urlOf);
+        Optional<String> ofPool = pool().flatMap(ApplicationDatabase::urlOf);
+        // the property wins over a wrapped pool: instances of earlier releases have their leases there
+        boolean usesProperty = ofBean.isEmpty() && configuredUrl().isPresent();
+        boolean isElsewhere =
+                usesProperty && ofPool.filter(url -> !isConfigured(url)).isPresent();
+        if (isElsewhere) {
+            new ProbableMistakes(properties)
+                    .report(
+                            "the leases are in the database of " + URL
+                                    + ", but the DataSource bean connects to another one",
+                            "Set leasehold.uri to the database that all instances use for leases.");
+        }
+        Optional<Object> outer = bean.map(Object.class::cast);
+        Optional<Object> ofOptions = usesProperty ? outer : pool();
+        // another user may have another default schema, and so other leases
+        Optional<Object> ofLogin = usesProperty
+                ? pool().filter(pool -> !isElsewhere && user(Optional.of(pool)).equals(user(outer)))
+                        .or(() -> outer)
+                : pool();
+        return (usesProperty ? configuredUrl() : ofPool).map(url -> () -> {
             Map<String, String> ofDriver = new LinkedHashMap<>();
-            if (ofPool("dataSourceProperties").orElse(null) instanceof Properties given) {
-                given.forEach((name, value) -> ofDriver.put(name.toString(), value.toString()));
-            }
-            text("username", "username", "user").ifPresent(user -> ofDriver.put("user", user));
-            text("password", "password").ifPresent(password -> ofDriver.put("password", password));
-            ofPool("schema").ifPresent(schema -> ofDriver.put("table", schema + ".leasehold"));
-            ofDriver.keySet().removeIf(name -> url.contains("?" + name + "=") || url.contains("&" + name + "="));
+            ofOptions.ifPresent(pool -> addOptions(pool, ofDriver));
+            Optional<Object> login = ofLogin.map(ApplicationDatabase::login);
+            user(login).ifPresent(user -> ofDriver.put("user", user));
+            password(login).ifPresent(password -> ofDriver.put("password", password));
+            ofDriver.keySet()
+                    .removeIf(name -> overridden.contains(name)
+                            || url.contains("?" + name + "=")
+                            || url.contains("&" + name + "="));
+            ProviderSettings.Builder settings = ProviderSettings.from(url);
             ofDriver.forEach(settings::set);
             return settings;
         });
     }
 
-    private Optional<String> text(String property, String... namesInPools) {
-        return Stream.of(namesInPools)
-                .flatMap(name -> ofPool(name).stream())
-                .map(Object::toString)
-                .filter(value -> !value.isEmpty() && !value.equals(HIDDEN_BY_TOMCAT))
-                .findFirst()
-                .or(() -> Optional.ofNullable(properties.getProperty("spring.datasource." + property)));
+    private static void addOptions(Object pool, Map<String, String> ofDriver) {
+        if (BeanProperties.read(pool, "dataSourceProperties").orElse(null) instanceof Properties given) {
+            given.forEach((name, value) -> ofDriver.put(name.toString(), value.toString()));
+        }
+        BeanProperties.read(pool, "schema").ifPresent(schema -> ofDriver.put("table", schema + ".leasehold"));
     }
 
-    private Optional<Object> ofPool(String name) {
-        try {
-            return pool.filter(bean -> bean.isReadableProperty(name)).map(bean -> bean.getPropertyValue(name));
-        } catch (RuntimeException e) {
-            return Optional.empty(); // some pools refuse to tell the password
-        }
+    /** What has the user and the password. HikariCP changes both at once in an object of their own, and Tomcat's pool hides its password. */
+    private static Object login(Object pool) {
+        return Boolean.getBoolean("com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
+                ? pool
+                : BeanProperties.read(pool, "credentialsProvider.credentials", "credentials", "poolProperties")
+                        .filter(login -> BeanProperties.text(login, "password").isPresent())
+                        .orElse(pool);
+    }
+
+    private Optional<String> user(Optional<Object> login) {
+        return login.flatMap(known -> BeanProperties.text(known, "username", "user"))
+                .or(() -> Optional.ofNullable(properties.getProperty("spring.datasource.username")));
+    }
+
+    private Optional<String> password(Optional<Object> login) {
+        return login.flatMap(known -> BeanProperties.text(known, "password"))
+                .filter(password -> !password.equals(HIDDEN_BY_TOMCAT))
+                .or(() -> hasEmptyPassword(login)
+                        ? Optional.empty()
+                        : Optional.ofNullable(properties.getProperty("spring.datasource.password")));
+    }
+
+    /** An embedded database of a test has none, although the configured one has. */
+    private static boolean hasEmptyPassword(Optional<Object> login) {
+        return login.flatMap(known -> BeanProperties.read(known, "password"))
+                .filter(""::equals)
+                .isPresent();
     }
 }

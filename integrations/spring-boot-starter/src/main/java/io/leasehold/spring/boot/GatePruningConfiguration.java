@@ -1,14 +1,12 @@
 package io.leasehold.spring.boot;
 
 import io.leasehold.LeaseClient;
-import io.leasehold.spring.FencedTransactions;
 import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.util.ClassUtils;
 
 /** Prunes the gates of fenced transactions, if the application names prefixes. */
 @Configuration(proxyBeanMethods = false)
@@ -19,18 +17,11 @@ class GatePruningConfiguration {
     GatePruner leaseholdGatePruner(
             LeaseholdLimits limits, ObjectProvider<LeaseClient> client, ListableBeanFactory beans) {
         List<String> prefixes = limits.gatePrunePrefixes();
-        if (!prefixes.isEmpty() && !hasGate(beans)) {
+        if (!prefixes.isEmpty() && !PropertiesCheck.hasGate(beans)) {
             throw new IllegalStateException(
                     "leasehold.gate-prune-prefixes is set, but there is no gate to prune; set leasehold.fenced-transactions=true");
         }
         return new GatePruner(
                 prefixes, limits.gatePruneInterval(), client::getObject, () -> beans.getBeansOfType(DataSource.class));
-    }
-
-    private static boolean hasGate(ListableBeanFactory beans) {
-        return ClassUtils.isPresent(
-                        "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
-                        GatePruningConfiguration.class.getClassLoader())
-                && beans.getBeanNamesForType(FencedTransactions.class).length > 0;
     }
 }

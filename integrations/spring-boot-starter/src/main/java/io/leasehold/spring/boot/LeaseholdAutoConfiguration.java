@@ -4,32 +4,26 @@ import io.leasehold.Capability;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseListener;
-import io.leasehold.ProviderOpener;
-import io.leasehold.ProviderSettings;
 import io.leasehold.micrometer.ObservedLeaseClient;
 import io.leasehold.spring.LeaderOnlyBeans;
 import io.leasehold.spring.LeaseSpecs;
 import io.leasehold.spring.LeasedPostProcessor;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.stream.Stream;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
-import org.springframework.core.task.TaskExecutor;
-import org.springframework.scheduling.TaskScheduler;
-import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 /** Opens a {@link LeaseClient} and makes {@link io.leasehold.spring.Leased} work. */
 @AutoConfiguration
@@ -43,6 +37,7 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
     Boot3Health.class,
     Boot4Health.class
 })
+@ImportRuntimeHints(StarterHints.class)
 public class LeaseholdAutoConfiguration {
 
     private static final String CLIENT = "leaseClient";
@@ -53,12 +48,27 @@ public class LeaseholdAutoConfiguration {
     /** For Spring. */
     public LeaseholdAutoConfiguration() {}
 
+    /** Runs before any bean is made, because a misspelt name may be why the client cannot be opened. */
     @Bean
+    static BeanPostProcessor leaseholdUnknownProperties(Environment environment) {
+        UnknownProperties.check(environment);
+        return new BeanPostProcessor() {};
+    }
+
+    @Bean
+    PropertiesCheck leaseholdPropertiesCheck(
+            LeaseholdProperties properties, Environment environment, ListableBeanFactory beans) {
+        return new PropertiesCheck(properties, environment, beans);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
     static LeasedPostProcessor leasedPostProcessor(
             ObjectProvider<LeaseClient> client, ObjectProvider<LeaseSpecs> specs, Environment environment) {
         LeasedPostProcessor leased = new LeasedPostProcessor(client, specs);
         DurationBinding.read(environment, "leasehold.at-most-for")
                 .ifPresent(leased::setAtMostFor); // no bean may exist so early
+        leased.onProbableMistake(new ProbableMistakes(environment)::report);
         return leased;
     }
 
@@ -87,50 +97,15 @@ public class LeaseholdAutoConfiguration {
                 .require(properties.require().toArray(Capability[]::new))
                 .retention(properties.retention())
                 .shareHeartbeatsFrom(limits.shareHeartbeatsFrom())
+                .keepLeasesAtShutdown()
                 .connectInBackground(FIRST_CONNECTION);
         if (properties.holder() != null) {
             builder.holder(HolderId.of(properties.holder()));
         }
         listeners.orderedStream().forEach(builder::listener);
-        // A driver of the application, such as its RedisClient. A provider over its DataSource comes in here too.
-        ProviderOpener own = beans.getBeanProvider(ProviderOpener.class).getIfAvailable();
-        if (own == null) {
-            builder.settings(settings(properties, beans, environment));
-        } else {
-            builder.provider(own);
-        }
-        Optional<String> newStore = Optional.ofNullable(limits.movingTo()).filter(uri -> !uri.isBlank());
-        newStore.ifPresent(builder::movingTo);
-        if (own != null
-                || properties.uri() == null
-                || newStore.filter(ApplicationDatabase::isDatabase).isPresent()
-                || ApplicationDatabase.isDatabase(properties.uri())) {
-            Migrations.runFirst(beans);
-        }
-        closeAfterJobs(beans);
         ObservationRegistry registry = observations.getIfUnique();
-        LeaseClient client = builder.open();
+        LeaseClient client = new StoreChoice(properties, limits, environment, beans).open(builder);
         return registry == null ? client : new ObservedLeaseClient(client, registry);
-    }
-
-    private static ProviderSettings settings(
-            LeaseholdProperties properties, BeanFactory beans, Environment environment) {
-        ProviderSettings.Builder settings = Optional.ofNullable(properties.uri())
-                .map(ProviderSettings::from)
-                .or(() -> ApplicationDatabase.hasProvider()
-                        ? new ApplicationDatabase(beans, environment).settings()
-                        : Optional.empty())
-                .orElseThrow(() ->
-                        new IllegalStateException("leasehold.uri is not set; it names the server that keeps the leases,"
-                                + " such as redis://localhost:6379, and the artifact leasehold-provider-redis must be there."
-                                + " With leasehold-provider-jdbc, spring.datasource.url is enough"));
-        properties.settings().forEach(settings::set);
-        String bundle = properties.ssl().bundle();
-        if (bundle != null) {
-            settings.sslContext(
-                    beans.getBean(SslBundles.class).getBundle(bundle).createSslContext());
-        }
-        return settings.build();
     }
 
     @Bean
@@ -143,14 +118,5 @@ public class LeaseholdAutoConfiguration {
             ObjectProvider<Telemetry> telemetry) {
         return new LeaderOnlyBeans(
                 client, specs, beans, events, election -> telemetry.forEach(listener -> listener.started(election)));
-    }
-
-    /** Spring destroys beans that depend on the client first. So jobs keep their leases until they have ended. */
-    private static void closeAfterJobs(ConfigurableListableBeanFactory beans) {
-        Stream.of(TaskScheduler.class, TaskExecutor.class)
-                .flatMap(type -> Stream.of(beans.getBeanNamesForType(type, true, false)))
-                .forEach(name -> beans.registerDependentBean(CLIENT, name));
-        beans.registerDependentBean(CLIENT, TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME);
-        beans.registerDependentBean(CLIENT, "quartzScheduler"); // of Spring Boot, if there is one
     }
 }

@@ -15,6 +15,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param gatePruneInterval the longest time between two prunings of an instance
  * @param shareHeartbeatsFrom from how many leases on one request extends them all
  * @param movingTo the URI of the new store, while the leases move there
+ * @param useSpringRedis whether the leases are kept in the Redis that spring.data.redis or a service connection names
+ * @param strict whether probable mistakes stop the application at its start, instead of being logged as warnings
  */
 @ConfigurationProperties("leasehold")
 record LeaseholdLimits(
@@ -23,7 +25,9 @@ record LeaseholdLimits(
         @DefaultValue List<String> gatePrunePrefixes,
         @DefaultValue("1h") Duration gatePruneInterval,
         @DefaultValue("8") int shareHeartbeatsFrom,
-        @Nullable String movingTo) {
+        @Nullable String movingTo,
+        @DefaultValue("false") boolean useSpringRedis,
+        @DefaultValue("false") boolean strict) {
 
     /** Leaves out the URI, which may have a password. */
     @Override

@@ -265,7 +265,7 @@ class StarterTest {
     @Test
     void nothingElseIsNeeded() {
         application
-                .withPropertyValues(uri, "leasehold.fenced-transactions=true")
+                .withPropertyValues(uri)
                 .withClassLoader(new FilteredClassLoader(
                         "io.micrometer.core",
                         "org.springframework.jdbc",

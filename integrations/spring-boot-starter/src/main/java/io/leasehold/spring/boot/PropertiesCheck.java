@@ -1,0 +1,65 @@
+package io.leasehold.spring.boot;
+
+import io.leasehold.Durations;
+import io.leasehold.spring.FencedTransactions;
+import io.leasehold.spring.LeaseSetupException;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.core.env.Environment;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.util.ClassUtils;
+
+/** Checks at each start that the properties are in force. It has no condition, because AOT decides conditions when the application is built. */
+record PropertiesCheck(LeaseholdProperties properties, Environment environment, ListableBeanFactory beans)
+        implements SmartInitializingSingleton {
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        if (properties.fencedTransactions()) {
+            requireFencing();
+        }
+        if (properties.ttl().toMillis() < 1_000
+                && environment.getProperty("leasehold.ttl", "").strip().matches("\\d+")) {
+            new ProbableMistakes(environment)
+                    .report(
+                            "leasehold.ttl is " + Durations.text(properties.ttl())
+                                    + ", because a bare number means milliseconds",
+                            "Write the unit, as in 30s.");
+        }
+    }
+
+    private void requireFencing() {
+        String asked = "leasehold.fenced-transactions is true, but no write would be fenced: ";
+        if (!hasSpringJdbc() || !hasDatabase()) {
+            if (!beans.containsBean("testLeases")) { // a slice test may have no database
+                throw new LeaseSetupException(
+                        asked + "the application has no " + (hasSpringJdbc() ? "DataSource" : "spring-jdbc"),
+                        "The property covers only JDBC and JPA. Add spring-boot-starter-jdbc and a DataSource, or remove the property and check the fencing token in your own writes.");
+            }
+        } else if (!hasGate(beans)) {
+            throw new LeaseSetupException(
+                    asked + "the property was off when Spring chose the beans",
+                    "With AOT, that happens in the build. Set leasehold.fenced-transactions=true for process-aot too, for example in application.properties.");
+        }
+    }
+
+    /** A transaction manager may have a data source that is no bean. */
+    private boolean hasDatabase() {
+        return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class).length > 0
+                || beans.getBeansOfType(TransactionManager.class).values().stream()
+                        .anyMatch(manager ->
+                                BeanProperties.read(manager, "dataSource").isPresent());
+    }
+
+    static boolean hasGate(ListableBeanFactory beans) {
+        return hasSpringJdbc() && beans.getBeanNamesForType(FencedTransactions.class).length > 0;
+    }
+
+    private static boolean hasSpringJdbc() {
+        return ClassUtils.isPresent(
+                "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
+                PropertiesCheck.class.getClassLoader());
+    }
+}

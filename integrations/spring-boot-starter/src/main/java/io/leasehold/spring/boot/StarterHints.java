@@ -1,0 +1,35 @@
+package io.leasehold.spring.boot;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+
+/** Tells Spring's AOT engine which getters {@link BeanProperties} calls. */
+final class StarterHints implements RuntimeHintsRegistrar {
+
+    private static final List<String> DATA_SOURCES = List.of(
+            "com.zaxxer.hikari.HikariDataSource",
+            "com.zaxxer.hikari.HikariCredentialsProvider",
+            "com.zaxxer.hikari.util.Credentials",
+            "org.apache.commons.dbcp2.BasicDataSource",
+            "org.apache.tomcat.jdbc.pool.DataSource",
+            "org.apache.tomcat.jdbc.pool.PoolProperties",
+            "org.springframework.jdbc.datasource.AbstractDriverBasedDataSource",
+            "org.springframework.jdbc.datasource.DelegatingDataSource");
+
+    @Override
+    public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+        Stream<String> redis = ApplicationRedis.DETAILS.stream()
+                .flatMap(details -> Stream.of("", "$Standalone", "$Sentinel", "$Cluster", "$Node")
+                        .map(details::concat));
+        Stream.concat(DATA_SOURCES.stream(), redis)
+                .forEach(type -> hints.reflection()
+                        .registerTypeIfPresent(
+                                loader, type, MemberCategory.INVOKE_PUBLIC_METHODS, MemberCategory.DECLARED_FIELDS));
+        Stream.of(LeaseholdProperties.class, LeaseholdLimits.class)
+                .forEach(type -> hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS));
+    }
+}

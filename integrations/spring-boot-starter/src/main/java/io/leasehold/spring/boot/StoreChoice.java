@@ -1,0 +1,185 @@
+package io.leasehold.spring.boot;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderOpener;
+import io.leasehold.ProviderSettings;
+import io.leasehold.jdbc.JdbcLeases;
+import io.leasehold.spi.Causes;
+import io.leasehold.spi.WriteLeaseProviderFactory;
+import io.leasehold.spring.LeaseSetupException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.ssl.NoSuchSslBundleException;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.core.env.Environment;
+
+/** Opens the client on the store that the application has chosen, and refuses a choice that can never work. */
+record StoreChoice(
+        LeaseholdProperties properties,
+        LeaseholdLimits limits,
+        Environment environment,
+        ConfigurableListableBeanFactory beans) {
+
+    LeaseClient open(LeaseClient.Builder builder) {
+        Optional<ProviderOpener> opener = Optional.ofNullable(
+                        beans.getBeanProvider(ProviderOpener.class).getIfAvailable())
+                .or(this::replacedDatabase);
+        Optional<String> newStore = Optional.ofNullable(limits.movingTo()).filter(uri -> !uri.isBlank());
+        List<ProviderSettings> stores = new ArrayList<>();
+        try {
+            if (opener.isPresent()) {
+                builder.provider(opener.get());
+            } else {
+                stores.add(settings());
+                builder.settings(stores.get(0));
+            }
+            newStore.map(ProviderSettings::parse).ifPresent(stores::add);
+            newStore.ifPresent(builder::movingTo);
+        } catch (IllegalArgumentException e) {
+            throw unusable(e);
+        }
+        if (opener.isPresent()
+                || stores.stream()
+                        .anyMatch(store -> providerOf(store.scheme())
+                                .filter("jdbc"::equals)
+                                .isPresent())) {
+            Migrations.runFirst(beans);
+        }
+        LeaseClient client = builder.open();
+        // a test may lack what only production has, such as a pod or a region, and may take no lease
+        boolean isExcused = stores.isEmpty()
+                || (TestRun.isStarting()
+                        && stores.stream()
+                                .allMatch(store -> providerOf(store.scheme()).isPresent()));
+        if (!isExcused) {
+            refusalOf(client).ifPresent(refusal -> {
+                client.close();
+                throw unusable(refusal);
+            });
+        }
+        return client;
+    }
+
+    /** The main scheme of the provider that serves this one. */
+    private static Optional<String> providerOf(String scheme) {
+        return WriteLeaseProviderFactory.installed().stream()
+                .filter(factory ->
+                        factory.scheme().equals(scheme) || factory.aliases().contains(scheme))
+                .map(WriteLeaseProviderFactory::scheme)
+                .findFirst();
+    }
+
+    private Optional<ApplicationDatabase> database() {
+        return properties.uri() == null
+                        && !limits.useSpringRedis()
+                        && providerOf("jdbc").isPresent()
+                ? Optional.of(new ApplicationDatabase(beans, environment))
+                : Optional.empty();
+    }
+
+    private Optional<ProviderOpener> replacedDatabase() {
+        return database()
+                .flatMap(ApplicationDatabase::replacement)
+                .map(source -> OverPool.of(source, properties.settings()));
+    }
+
+    /** Is loaded only if the application has the provider. */
+    private static final class OverPool {
+        static ProviderOpener of(DataSource source, Map<String, String> settings) {
+            return JdbcLeases.using(source).table(settings.getOrDefault("table", "leasehold"));
+        }
+    }
+
+    private ProviderSettings settings() {
+        Set<String> overridden = properties.settings().keySet();
+        Optional<Supplier<SslBundle>> bundle =
+                Optional.ofNullable(properties.ssl().bundle()).map(this::bundle);
+        String uri = properties.uri();
+        Supplier<ProviderSettings.Builder> source;
+        if (uri != null) {
+            if (limits.useSpringRedis()) {
+                new ProbableMistakes(environment)
+                        .report(
+                                "leasehold.use-spring-redis has no effect, because leasehold.uri is set",
+                                "Remove leasehold.uri, or set leasehold.use-spring-redis=false.");
+            }
+            source = () -> ProviderSettings.from(uri);
+        } else if (limits.useSpringRedis()) {
+            ApplicationRedis redis = new ApplicationRedis(beans, environment);
+            source = () -> redis.settings(overridden);
+            bundle = bundle.or(
+                    () -> redis.sslBundle().map(first -> () -> redis.sslBundle().orElse(first)));
+        } else {
+            source = database()
+                    .flatMap(database -> database.settings(overridden))
+                    .orElseThrow(
+                            () -> new LeaseSetupException(
+                                    "leasehold.uri is not set, so the leases have no store",
+                                    "Set it, as in redis://localhost:6379, and add that provider, such as leasehold-provider-redis."
+                                            + " With leasehold-provider-jdbc, spring.datasource.url is enough. For the Redis of spring.data.redis, set leasehold.use-spring-redis=true."));
+        }
+        ProviderSettings.Builder settings = withOwnSettings(source.get());
+        bundle.map(ReloadingSslContext::of).ifPresent(settings::sslContext);
+        return settings.credentialsFrom(() -> withOwnSettings(source.get()).build())
+                .build();
+    }
+
+    private ProviderSettings.Builder withOwnSettings(ProviderSettings.Builder settings) {
+        properties.settings().forEach(settings::set);
+        return settings;
+    }
+
+    private Supplier<SslBundle> bundle(String name) {
+        SslBundles bundles = beans.getBean(SslBundles.class);
+        try {
+            bundles.addBundleUpdateHandler(name, reloaded -> {}); // or Spring warns that nobody follows the reload
+        } catch (NoSuchSslBundleException e) {
+            throw new LeaseSetupException(
+                    "leasehold.ssl.bundle names '" + name + "', which does not exist",
+                    "Define it below spring.ssl.bundle, or correct the name.",
+                    e);
+        }
+        return () -> bundles.getBundle(name);
+    }
+
+    /** Why the provider has refused its settings. A server that is down may come, and so may a file that a sidecar writes. */
+    private static Optional<Throwable> refusalOf(LeaseClient client) {
+        try {
+            if (client.traits().capabilities().isEmpty()) { // not connected, so the answer comes at once
+                client.ping();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (LeaseException | IllegalArgumentException e) {
+            return Causes.of(e)
+                    .dropWhile(LeaseUnavailableException.class::isInstance)
+                    .findFirst()
+                    .filter(cause ->
+                            cause instanceof IllegalArgumentException && !Causes.include(cause, IOException.class));
+        }
+        return Optional.empty();
+    }
+
+    private static LeaseSetupException unusable(Throwable refusal) {
+        String cure = Pattern.compile("add the artifact (leasehold-[\\w-]+)")
+                .matcher(String.valueOf(refusal.getMessage()))
+                .results()
+                .findFirst()
+                .map(found -> "Add the dependency io.leasehold:" + found.group(1) + ", or correct the URI.")
+                .orElse(
+                        "Change what this names, in leasehold.uri, leasehold.settings or the application's dependencies.");
+        return new LeaseSetupException(
+                "the store of the leases cannot be opened: " + refusal.getMessage(), cure, refusal);
+    }
+}

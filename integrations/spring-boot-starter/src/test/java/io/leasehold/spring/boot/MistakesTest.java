@@ -1,0 +1,207 @@
+package io.leasehold.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.spring.Leased;
+import io.leasehold.tck.ServerProcess;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+
+/** What can never work stops the start, and what is probably wrong gets one warning. */
+@ExtendWith(OutputCaptureExtension.class)
+class MistakesTest {
+
+    private final ApplicationContextRunner application = new ApplicationContextRunner()
+            .withInitializer(
+                    context -> context.getEnvironment().getPropertySources().remove("systemProperties"))
+            .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class))
+            .withPropertyValues("leasehold.uri=local:" + UUID.randomUUID());
+
+    public record Order(long id, List<Order> parts) {}
+
+    static class Orders {
+        @Leased("${key:order}")
+        void ship(long id, Order order, Map<String, String> names) {}
+    }
+
+    private static void requireRefused(ApplicationContextRunner application, String problem, String cure) {
+        application.run(context -> {
+            assertThat(context).hasFailed();
+            FailureAnalysis analysis = new SetupFailureAnalyzer().analyze(context.getStartupFailure());
+            assertThat(analysis)
+                    .as("the analysis of %s", context.getStartupFailure())
+                    .isNotNull();
+            assertThat(analysis.getDescription()).contains(problem);
+            assertThat(analysis.getAction()).contains(cure);
+        });
+    }
+
+    private static void requireOneWarningOrStrictRefusal(
+            ApplicationContextRunner application, CapturedOutput log, String problem) {
+        application.run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll()).containsOnlyOnce(problem);
+        requireRefused(application.withPropertyValues("leasehold.strict=true"), problem, "leasehold.strict");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            leasehold.uri=zookeeper://127.0.0.1:1       | no provider            | io.leasehold:leasehold-provider-zookeeper
+            leasehold.moving-to=zookeeper://127.0.0.1:1 | no provider            | io.leasehold:leasehold-provider-zookeeper
+            leasehold.uri=jdbc:sqlite:leases            | No suitable driver     | dependencies
+            leasehold.settings.namespace=shop           | no setting 'namespace' | leasehold.settings
+            leasehold.ttl=30                            | minimum is 50 ms       | 30s
+            leasehold.leases.order.ttl=30               | minimum is 50 ms       | 30s
+            leasehold.fenced-transactions=true          | no DataSource          | JDBC
+            key=order/#{id}                             | 'id' is unknown        | #{#id}
+            key=order/#{order.id}                       | 'order' is unknown     | #{#order}
+            key=order/#{#order.number}                  | uses 'number'          | name
+            key=order/#{#ids}                           | uses #ids              | annotation
+            key=order/#{#root.args[0]}                  | 'args' is unknown      | parameter
+            key=order/#{@keys.of(#id)}                  | no bean @keys          | bean
+            key=order/#{T(Objects).hash(#id)}           | no class               | package
+            key=order/#{keyOf(#id)}                     | called on nothing      | bean
+            """)
+    void whatCanNeverWorkStopsTheStart(String property, String problem, String cure) {
+        requireRefused(application.withBean(Orders.class).withPropertyValues(property), problem, cure);
+    }
+
+    @Test
+    void lazyBeansAndLeadersAreCheckedToo() {
+        ApplicationContextRunner wrong = application.withPropertyValues("leasehold.ttl=30");
+        requireRefused(
+                wrong.withBean(Orders.class, Orders::new, definition -> definition.setLazyInit(true)),
+                "Orders.ship",
+                "30s");
+        requireRefused(wrong.withBean(StarterTest.Listener.class), "@LeaderOnly", "30s");
+    }
+
+    @Test
+    void aServerOrAFileThatMayStillComeStopsNothing(@TempDir Path directory) {
+        ApplicationContextRunner down = application
+                .withBean(Orders.class)
+                .withPropertyValues(
+                        "leasehold.strict=true",
+                        "leasehold.uri=rediss://127.0.0.1:" + ServerProcess.freePort() + "?connect-timeout=100ms");
+        down.run(context -> assertThat(context).hasNotFailed());
+        down.withPropertyValues("leasehold.settings.tls-ca=" + directory.resolve("ca.pem"))
+                .run(context -> assertThat(context).hasNotFailed());
+        requireRefused(down.withPropertyValues("leasehold.ttl=30ms"), "at least 50 ms", "30s");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            key=#id                           | names the parameter id
+            key=order/{id}                    | names the parameter id
+            key=#{#id}/#order.id              | names the parameter order
+            leasehold.url=redis://localhost   | did you mean leasehold.uri?
+            leasehold.fenced-transaction=true | did you mean leasehold.fenced-transactions?
+            leasehold.leases.a.b.ttl=1m       | leasehold.leases.a.b.ttl
+            leasehold.ttl=600                 | bare number
+            leasehold.use-spring-redis=true   | has no effect
+            """)
+    void whatIsProbablyWrongGetsOneWarning(String property, String problem, CapturedOutput log) {
+        requireOneWarningOrStrictRefusal(application.withBean(Orders.class).withPropertyValues(property), log, problem);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "key=order/id#identity",
+                "key=#{#order.id % 16}",
+                "key=#{#order.parts.![id]}x",
+                "key=#{#names[shop] ?: 'all'}",
+                "key=#{T(java.lang.Math).abs(#p0)}",
+                "key=#{#id.toString().length()}",
+                "key=#{@leaseClient.closed}",
+                "leasehold.leases[reports/a.b].minimumHold=1s",
+                "leasehold.require[0]=FAIR_QUEUE",
+                "leasehold.at_most_for=1h"
+            })
+    void whatIsRightPassesTheStrictCheck(String property) {
+        application
+                .withBean(Orders.class)
+                .withPropertyValues("leasehold.strict=true", property)
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    context.getBean(Orders.class).ship(1, new Order(1, List.of()), Map.of());
+                });
+    }
+
+    @Test
+    void onlyMisspeltVariablesAreReported(CapturedOutput log) {
+        Map<String, Object> variables = Map.of(
+                "LEASEHOLD_URL",
+                "hunter2",
+                "LEASEHOLD_TOKEN",
+                "1",
+                "LEASEHOLD_SERVICE_HOST",
+                "a",
+                "LEASEHOLD_AT_MOST_FOR",
+                "1h");
+        requireOneWarningOrStrictRefusal(
+                application.withInitializer(context -> context.getEnvironment()
+                        .getPropertySources()
+                        .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables))),
+                log,
+                "this property is unknown, and has no effect: leasehold.url");
+        assertThat(log.getAll()).doesNotContain("hunter2");
+    }
+
+    static class Prices {
+        @Scheduled(fixedRate = 60_000)
+        @Leased(value = "prices", atLeastFor = "${hold:}")
+        void refresh() {}
+    }
+
+    @Test
+    void aFixedRateNeedsAMinimumHold(CapturedOutput log) {
+        requireOneWarningOrStrictRefusal(application.withBean(Prices.class), log, "has a fixedRate and no atLeastFor");
+        for (String cure : List.of("hold=50s", "hold=0s", "leasehold.leases.prices.minimum-hold=50s")) {
+            application
+                    .withBean(Prices.class)
+                    .withPropertyValues("leasehold.strict=true", cure)
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
+    }
+
+    @Test
+    void aSkipIsReportedOnceUnlessASchedulerMadeTheCall(CapturedOutput log) {
+        application
+                .withBean(Orders.class)
+                .withBean(ThreadPoolTaskScheduler.class)
+                .run(context -> {
+                    Runnable call = () -> context.getBean(Orders.class).ship(1, null, null);
+                    try (Lease taken = context.getBean(LeaseClient.class).acquire("order")) {
+                        context.getBean(TaskScheduler.class)
+                                .schedule(call, Instant.EPOCH)
+                                .get();
+                        assertThat(log.getAll()).doesNotContain("is skipped");
+                        call.run();
+                        call.run();
+                        assertThat(log.getAll())
+                                .containsOnlyOnce("ship is skipped")
+                                .contains("ifTaken");
+                    }
+                });
+    }
+}

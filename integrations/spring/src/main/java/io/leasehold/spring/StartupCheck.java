@@ -1,0 +1,43 @@
+package io.leasehold.spring;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.util.ClassUtils;
+
+/** Checks a {@link Leased} method against the rest of the application, once all beans are known. */
+record StartupCheck(
+        ConfigurableBeanFactory beans,
+        Optional<LeaseClient> client,
+        Supplier<LeaseSpecs> specs,
+        Consumer<LeaseSetupException> onDoubt) {
+
+    void check(LeasedMethod method) {
+        new KeyCheck(method, beans, onDoubt).run();
+        String name = ClassUtils.getQualifiedMethodName(method.method());
+        specOf(method).ifPresent(spec -> {
+            client.ifPresent(known -> StoreLimits.require(known, spec, name));
+            if (method.hasFixedRate()
+                    && !method.namesAtLeastFor()
+                    && spec.minimumHold().isZero()) {
+                onDoubt.accept(
+                        new LeaseSetupException(
+                                name
+                                        + " has a fixedRate and no atLeastFor, so each instance runs it once in each period",
+                                "Set atLeastFor to a little less than the period, or use a cron expression. If that is meant, write atLeastFor = \"0s\"."));
+            }
+        });
+    }
+
+    /** The text of a key with expressions stands for all its values. The application's own specs may not know that text. */
+    private Optional<LeaseSpec> specOf(LeasedMethod method) {
+        try {
+            return Optional.of(method.spec(specs.get().of(method.key().text())));
+        } catch (RuntimeException e) {
+            return Optional.empty();
+        }
+    }
+}
