@@ -18,6 +18,7 @@
   <properties>
     <module.name>io.leasehold.examples.springboot</module.name>
     <brings>*</brings>
+    <maven.compiler.parameters>true</maven.compiler.parameters>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -70,6 +71,11 @@
     </dependency>
 
     <!-- For applications of the tests, which write to PostgreSQL. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-provider-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>

@@ -15,6 +15,10 @@ class Leases {
     @Bean(preDestroy = "close")
     LeaseClient open(@Property(name = "leasehold.uri") String uri) {
         Duration firstAttempt = Duration.ofSeconds(10); // if the server is down, the client goes on trying
-        return LeaseClient.builder().uri(uri).connectInBackground(firstAttempt).open();
+        return LeaseClient.builder()
+                .uri(uri)
+                .connectInBackground(firstAttempt)
+                .keepLeasesAtShutdown() // Micronaut closes the client after its last requests and jobs
+                .open();
     }
 }

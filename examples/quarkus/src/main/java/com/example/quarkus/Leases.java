@@ -14,7 +14,11 @@ class Leases {
     @Singleton
     LeaseClient open(@ConfigProperty(name = "leasehold.uri") String uri) {
         Duration firstAttempt = Duration.ofSeconds(10); // if the server is down, the client goes on trying
-        return LeaseClient.builder().uri(uri).connectInBackground(firstAttempt).open();
+        return LeaseClient.builder()
+                .uri(uri)
+                .connectInBackground(firstAttempt)
+                .keepLeasesAtShutdown() // Quarkus closes the client after its last requests and jobs
+                .open();
     }
 
     void close(@Disposes LeaseClient leases) {

@@ -32,6 +32,8 @@ class ReportJob {
         if (run.isPresent()) {
             try (Lease lease = run.get()) {
                 System.out.println("report of " + scheduledTime + " with token " + lease.token());
+                Thread.sleep(1_000); // the work
+                System.out.println("done, and the lease is " + lease.state());
             }
         }
     }

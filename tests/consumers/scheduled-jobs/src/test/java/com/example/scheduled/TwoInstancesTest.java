@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two instances of an example share a Redis server. The one that has just begun a run is killed, and later replaced. */
+/** Two instances of an example share a Redis server. The one that has just begun a run is killed, and later replaced. Then the same happens with SIGTERM. */
 class TwoInstancesTest {
 
     private static final long PERIOD_SECONDS = 5;
@@ -47,7 +47,7 @@ class TwoInstancesTest {
                 "-jar quarkus/target/quarkus-app/quarkus-run.jar",
                 "-cp micronaut/target/report.jar:micronaut/target/lib/* com.example.micronaut.Application"
             })
-    void eachScheduledRunIsDoneOnceAlsoAcrossAKill(String application) throws Exception {
+    void eachScheduledRunIsDoneOnceAlsoAcrossAKillAndADeployment(String application) throws Exception {
         int port = startRedis();
         start(application, port);
         start(application, port);
@@ -55,7 +55,14 @@ class TwoInstancesTest {
         awaitRuns(5).destroyForcibly();
         awaitRuns(2);
         start(application, port);
-        awaitRuns(4);
+        Process deployed = awaitRuns(3);
+        deployed.toHandle().destroy(); // SIGTERM; Process.destroy would close its output
+        assertThat(await("done, and"))
+                .as("the run during the shutdown, in%n%s", String.join("\n", output))
+                .isEqualTo(new Line(deployed, "done, and the lease is SAFE"));
+        deployed.waitFor();
+        start(application, port);
+        awaitRuns(1);
 
         long first = runs.get(0);
         assertThat(runs)
