@@ -18,7 +18,7 @@ class Leases {
         return LeaseClient.builder()
                 .uri(uri)
                 .connectInBackground(firstAttempt)
-                .keepLeasesAtShutdown() // Micronaut closes the client after its last requests and jobs
+                .keepLeasesAtShutdown() // callers get their keys until Micronaut closes the client
                 .open();
     }
 }

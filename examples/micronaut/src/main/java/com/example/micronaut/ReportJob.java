@@ -4,6 +4,8 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.ScheduledJob;
+import io.micronaut.context.event.ShutdownEvent;
+import io.micronaut.runtime.event.annotation.EventListener;
 import io.micronaut.scheduling.annotation.Scheduled;
 import jakarta.inject.Singleton;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.Optional;
 class ReportJob {
 
     private final ScheduledJob job;
+    private boolean isStopping;
 
     ReportJob(LeaseClient leases) {
         Duration ttl = Duration.ofSeconds(3); // shorter than the schedule, so that a crash does not cost the next run
@@ -22,9 +25,9 @@ class ReportJob {
     }
 
     @Scheduled(cron = "0/5 * * * * ?")
-    void report() throws InterruptedException {
+    synchronized void report() throws InterruptedException {
         Duration period = Duration.ofSeconds(5); // as in the cron expression
-        Optional<Lease> run = job.tryAcquireOncePer(period);
+        Optional<Lease> run = isStopping ? Optional.empty() : job.tryAcquireOncePer(period);
         if (run.isPresent()) {
             try (Lease lease = run.get()) {
                 System.out.println("report of " + Instant.now() + " with token " + lease.token());
@@ -32,5 +35,10 @@ class ReportJob {
                 System.out.println("done, and the lease is " + lease.state());
             }
         }
+    }
+
+    @EventListener
+    synchronized void awaitRun(ShutdownEvent shutdown) {
+        isStopping = true;
     }
 }

@@ -17,7 +17,7 @@ class Leases {
         return LeaseClient.builder()
                 .uri(uri)
                 .connectInBackground(firstAttempt)
-                .keepLeasesAtShutdown() // Quarkus closes the client after its last requests and jobs
+                .keepLeasesAtShutdown() // callers get their keys until Quarkus closes the client
                 .open();
     }
 

@@ -4,9 +4,11 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.ScheduledJob;
+import io.quarkus.runtime.ShutdownEvent;
 import io.quarkus.runtime.Startup;
 import io.quarkus.scheduler.Scheduled;
 import io.quarkus.scheduler.ScheduledExecution;
+import jakarta.enterprise.event.Observes;
 import jakarta.inject.Singleton;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +20,7 @@ import java.util.Optional;
 class ReportJob {
 
     private final ScheduledJob job;
+    private boolean isStopping;
 
     ReportJob(LeaseClient leases) {
         Duration ttl = Duration.ofSeconds(3); // shorter than the schedule, so that a crash does not cost the next run
@@ -25,10 +28,10 @@ class ReportJob {
     }
 
     @Scheduled(cron = "0/5 * * * * ?")
-    void report(ScheduledExecution execution) throws InterruptedException {
+    synchronized void report(ScheduledExecution execution) throws InterruptedException {
         Instant scheduledTime = execution.getScheduledFireTime();
         Instant nextTime = execution.getTrigger().getNextFireTime();
-        Optional<Lease> run = job.tryAcquire(scheduledTime, nextTime);
+        Optional<Lease> run = isStopping ? Optional.empty() : job.tryAcquire(scheduledTime, nextTime);
         if (run.isPresent()) {
             try (Lease lease = run.get()) {
                 System.out.println("report of " + scheduledTime + " with token " + lease.token());
@@ -36,5 +39,9 @@ class ReportJob {
                 System.out.println("done, and the lease is " + lease.state());
             }
         }
+    }
+
+    synchronized void awaitRun(@Observes ShutdownEvent shutdown) {
+        isStopping = true;
     }
 }
