@@ -32,10 +32,16 @@ final class KeyCheck {
 
     private final KeyExpression key;
     private final Method method;
+    private final boolean needsAllBeans;
     private final ConfigurableBeanFactory beans;
     private final Consumer<LeaseSetupException> onDoubt;
 
-    KeyCheck(LeasedMethod leased, ConfigurableBeanFactory beans, Consumer<LeaseSetupException> onDoubt) {
+    KeyCheck(
+            LeasedMethod leased,
+            ConfigurableBeanFactory beans,
+            boolean needsAllBeans,
+            Consumer<LeaseSetupException> onDoubt) {
+        this.needsAllBeans = needsAllBeans;
         this.key = leased.key();
         this.method = leased.method();
         this.beans = beans;
@@ -85,7 +91,7 @@ final class KeyCheck {
         } else if (node instanceof BeanReference
                 && !beans.containsBean(node.toStringAST().replaceAll("[@']", ""))) {
             report(
-                    isAlwaysEvaluated,
+                    isAlwaysEvaluated && needsAllBeans,
                     "cannot be evaluated, because there is no bean " + node.toStringAST(),
                     "Correct the name of the bean.");
         } else if (node instanceof TypeReference) {

@@ -50,7 +50,8 @@ public final class LeaderOnlyBeans
     private final Consumer<LeaderElection> onStart;
     private final Map<String, List<Lifecycle>> byKey = new TreeMap<>();
     private final List<LeaderElection> elections = new ArrayList<>();
-    private Optional<String> ownName = Optional.empty();
+    private String ownName = "leaderOnlyBeans";
+    private boolean isStarted;
     private boolean wasStopped;
 
     /**
@@ -77,7 +78,7 @@ public final class LeaderOnlyBeans
 
     @Override
     public void setBeanName(String name) {
-        ownName = Optional.of(name);
+        ownName = name;
     }
 
     /**
@@ -105,14 +106,19 @@ public final class LeaderOnlyBeans
                             + "' depends on it; make it a SmartLifecycle whose isAutoStartup() returns false");
                 });
             }
-            if (bean instanceof SmartLifecycle) {
-                // after a checkpoint, Spring starts what it has stopped itself, so the election has to stop first
-                factory().ifPresent(factory -> ownName.ifPresent(own -> factory.registerDependentBean(name, own)));
-            }
+            factory().ifPresent(factory -> stopElectionsBefore(name, factory));
             String key = keyOf(name, annotation);
             StoreLimits.require(client, specs.of(key), "the @LeaderOnly bean '" + name + "'");
             byKey.computeIfAbsent(key, same -> new ArrayList<>()).add(lifecycle);
         });
+    }
+
+    private void stopElectionsBefore(String ledBean, ConfigurableListableBeanFactory factory) {
+        String stopper = ownName + ".stopper";
+        if (!factory.containsSingleton(stopper)) {
+            factory.registerSingleton(stopper, new Stopper());
+        }
+        factory.registerDependentBean(ledBean, stopper);
     }
 
     private Optional<ConfigurableListableBeanFactory> factory() {
@@ -189,9 +195,10 @@ public final class LeaderOnlyBeans
 
     @Override
     public synchronized void start() {
+        isStarted = true;
         byKey.forEach((key, led) -> {
             if (wasStopped) {
-                stopAll(led); // Spring may have restarted one that it stopped for the sake of another bean
+                stopAll(led); // Spring restarts a bean that was slow to stop
             }
             LeaderElection election = LeaderElection.start(client, specs.of(key), new Leading(key, led));
             elections.add(election);
@@ -202,6 +209,11 @@ public final class LeaderOnlyBeans
     /** Returns when the beans were stopped and the keys are free. */
     @Override
     public synchronized void stop() {
+        isStarted = false;
+        endElections();
+    }
+
+    private synchronized void endElections() {
         elections.forEach(LeaderElection::close);
         elections.clear();
         wasStopped = true;
@@ -209,7 +221,7 @@ public final class LeaderOnlyBeans
 
     @Override
     public synchronized boolean isRunning() {
-        return !elections.isEmpty();
+        return isStarted && !byKey.isEmpty();
     }
 
     /**
@@ -224,6 +236,30 @@ public final class LeaderOnlyBeans
                 .findFirst()
                 .map(LeaderElection::resign)
                 .orElseGet(() -> CompletableFuture.completedStage(false));
+    }
+
+    /**
+     * Ends the elections before Spring stops their beans, because each copy of a snapshot starts what Spring has stopped itself. It is a bean apart that does
+     * not start by itself, or Spring would start the beans on which it depends.
+     */
+    private final class Stopper implements SmartLifecycle {
+        @Override
+        public void start() {}
+
+        @Override
+        public void stop() {
+            endElections();
+        }
+
+        @Override
+        public boolean isRunning() {
+            return LeaderOnlyBeans.this.isRunning();
+        }
+
+        @Override
+        public boolean isAutoStartup() {
+            return false;
+        }
     }
 
     /** Starts and stops the beans of one key, always on the thread of the election. */

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,7 +90,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         setProxyTargetClass(true);
         this.clients = client;
         this.specs = () -> specs.getIfAvailable(() -> LeaseSpec::of);
-        this.admission = new Admission(() -> knownClient.orElseGet(client::getObject), this.specs, this::publish);
+        this.admission = new Admission(this::client, this.specs, this::publish);
         this.interceptor = new LeasedInterceptor(admission, this::methodOf);
         this.advisor =
                 new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, Leased.class, true), interceptor);
@@ -138,6 +139,12 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         events = publisher;
     }
 
+    private LeaseClient client() {
+        LeaseClient client = knownClient.orElseGet(clients::getObject);
+        knownClient = Optional.of(client);
+        return client;
+    }
+
     private void publish(LeaseSkippedEvent event) {
         events.publishEvent(event);
     }
@@ -176,8 +183,11 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
             admission.register(beanName, method);
             leasedBeans.add(beanName);
         }
-        if (bean instanceof LeaseClient client) {
+        if (bean instanceof LeaseClient client && !ApplicationTests.isMock(client)) {
             client.keepLeasesAtShutdown();
+            if (beans.orElseThrow() instanceof ConfigurableListableBeanFactory factory) {
+                ShutdownOrder.closeClientsLast(factory, List.of()); // now, so that executors precede its other users
+            }
         }
         Object advised = super.postProcessAfterInitialization(bean, beanName);
         return advised instanceof TaskScheduler scheduler ? TriggeredTask.watch(scheduler) : advised;
@@ -207,22 +217,32 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
      */
     @Override
     public void afterSingletonsInstantiated() {
-        knownClient = Optional.ofNullable(clients.getIfUnique());
+        Set<LeasedMethod> ofCreatedBeans = Set.copyOf(methods.values());
         if (beans.orElseThrow() instanceof ConfigurableListableBeanFactory factory) {
-            for (String name : factory.getBeanDefinitionNames()) {
-                boolean isLater = !factory.containsSingleton(name)
-                        && !factory.getBeanDefinition(name).isAbstract();
-                Class<?> type = isLater ? factory.getType(name, false) : null;
-                if (type != null
-                        && !type.isInterface()
-                        && !methodsOf(ClassUtils.getUserClass(type)).isEmpty()) {
-                    leasedBeans.add(name);
-                }
+            if (Stream.of(factory.getBeanNamesForType(LeaseClient.class, true, false))
+                    .allMatch(factory::containsSingleton)) {
+                knownClient = Optional.ofNullable(clients.getIfUnique()); // a lazy client stays closed
             }
+            Stream.of(factory.getBeanDefinitionNames())
+                    .filter(name -> !factory.containsSingleton(name)
+                            && !factory.getBeanDefinition(name).isAbstract())
+                    .forEach(name -> readLazyBean(name, factory.getType(name, false)));
             ShutdownOrder.closeClientsLast(factory, leasedBeans);
         }
-        List.copyOf(methods.values())
-                .forEach(new StartupCheck(beans.orElseThrow(), knownClient, specs, onDoubt)::check);
+        StartupCheck startup = new StartupCheck(beans.orElseThrow(), knownClient, specs, onDoubt);
+        List.copyOf(methods.values()).forEach(method -> startup.check(method, !ofCreatedBeans.contains(method)));
+    }
+
+    private void readLazyBean(String name, @Nullable Class<?> type) {
+        try {
+            if (type != null
+                    && !type.isInterface()
+                    && !methodsOf(ClassUtils.getUserClass(type)).isEmpty()) {
+                leasedBeans.add(name);
+            }
+        } catch (LeaseSetupException e) {
+            onDoubt.accept(e); // this profile may lack its properties, and never create it
+        }
     }
 
     @Override

@@ -19,11 +19,12 @@ final class ShutdownOrder {
 
     /** Spring destroys the beans that depend on a client first, and before them those that depend on these. */
     static void closeClientsLast(ConfigurableListableBeanFactory beans, Collection<String> leasedBeans) {
-        List<String> users = new ArrayList<>(leasedBeans);
+        List<String> users = new ArrayList<>();
         users.addAll(List.of(beans.getBeanNamesForType(TaskScheduler.class, false, false)));
         users.addAll(List.of(beans.getBeanNamesForType(Executor.class, false, false)));
         users.add(TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME);
         users.add("quartzScheduler"); // of Spring Boot, if there is one
+        users.addAll(leasedBeans); // must come last, because the executors still call them while they drain
         for (String client : beans.getBeanNamesForType(LeaseClient.class, false, false)) {
             Set<String> needed = new HashSet<>();
             addDependencies(beans, client, needed); // such as the executor of its requests, which has to outlive it

@@ -35,11 +35,11 @@ final class ApplicationDatabase {
         this.properties = properties;
     }
 
-    /** Gives the data source if it has taken the place of the configured database, and does not tell how to connect there. */
+    /** Gives the data source if a test has put it in the place of the configured database, and does not tell how to connect there. */
     Optional<DataSource> replacement() {
         return bean.filter(source -> urlOf(source).isEmpty())
                 .filter(source -> layers().anyMatch(ApplicationDatabase::isEmbedded)
-                        ? configuredUrl().isPresent() || TestRun.isStarting()
+                        ? TestRun.isInAnyTest()
                         : TestRun.isStarting() && leadsElsewhere(source));
     }
 
@@ -55,7 +55,12 @@ final class ApplicationDatabase {
             return !isConfigured(told.get());
         }
         try (Connection connection = source.getConnection()) {
-            return connection == null || !isConfigured(connection.getMetaData().getURL());
+            if (connection == null) { // a mock; the test's own database in memory may keep the leases
+                return configuredUrl()
+                        .filter(url -> url.startsWith("jdbc:h2:mem:"))
+                        .isEmpty();
+            }
+            return !isConfigured(connection.getMetaData().getURL());
         } catch (SQLException | RuntimeException e) {
             // a routing data source has no target outside a request, and has replaced nothing
             return layers().noneMatch(layer ->
@@ -119,9 +124,13 @@ final class ApplicationDatabase {
         Optional<String> ofBean = bean.flatMap(ApplicationDatabase::urlOf);
         Optional<String> ofPool = pool().flatMap(ApplicationDatabase::urlOf);
         // the property wins over a wrapped pool: instances of earlier releases have their leases there
-        boolean usesProperty = ofBean.isEmpty() && configuredUrl().isPresent();
-        boolean isElsewhere =
-                usesProperty && ofPool.filter(url -> !isConfigured(url)).isPresent();
+        boolean usesProperty = ofBean.isEmpty();
+        if (usesProperty && configuredUrl().isEmpty()) {
+            return Optional.empty(); // a wrapper may change the login or the schema, so its pool alone does not tell
+        }
+        boolean isElsewhere = usesProperty
+                && (ofPool.filter(url -> !isConfigured(url)).isPresent()
+                        || layers().anyMatch(ApplicationDatabase::isEmbedded));
         if (isElsewhere) {
             new ProbableMistakes(properties)
                     .report(

@@ -90,9 +90,10 @@ final class ApplicationRedis {
     ProviderSettings.Builder settings(Set<String> overridden) {
         Map<String, String> values = new LinkedHashMap<>();
         ProviderSettings.Builder settings = servers(values);
-        BeanProperties.text(details, "password")
-                .ifPresent(password -> settings.userInfo(
-                        BeanProperties.text(details, "username").orElse("") + ":" + password));
+        if (BeanProperties.text(details, "username", "password").isPresent()) {
+            settings.userInfo(BeanProperties.text(details, "username").orElse("") + ":"
+                    + BeanProperties.text(details, "password").orElse(""));
+        }
         if (isFromProperties()
                 && properties.getProperty("spring.data.redis.url", "").startsWith("rediss:")) {
             values.put("tls", "on");

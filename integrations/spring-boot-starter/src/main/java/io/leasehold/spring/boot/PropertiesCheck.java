@@ -4,6 +4,7 @@ import io.leasehold.Durations;
 import io.leasehold.spring.FencedTransactions;
 import io.leasehold.spring.LeaseSetupException;
 import javax.sql.DataSource;
+import org.springframework.aot.AotDetector;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -19,6 +20,11 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
     public void afterSingletonsInstantiated() {
         if (properties.fencedTransactions()) {
             requireFencing();
+        } else if (AotDetector.useGeneratedArtifacts() && beans.containsBean("leaseholdGateTables")) {
+            new ProbableMistakes(environment)
+                    .report(
+                            "leasehold.fenced-transactions is false, but writes are fenced, because it was true for process-aot",
+                            "Give it the same value in the build and at the start.");
         }
         if (properties.ttl().toMillis() < 1_000
                 && environment.getProperty("leasehold.ttl", "").strip().matches("\\d+")) {
@@ -33,7 +39,7 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
     private void requireFencing() {
         String asked = "leasehold.fenced-transactions is true, but no write would be fenced: ";
         if (!hasSpringJdbc() || !hasDatabase()) {
-            if (!beans.containsBean("testLeases")) { // a slice test may have no database
+            if (!TestRun.isStarting()) { // a test may leave the database out
                 throw new LeaseSetupException(
                         asked + "the application has no " + (hasSpringJdbc() ? "DataSource" : "spring-jdbc"),
                         "The property covers only JDBC and JPA. Add spring-boot-starter-jdbc and a DataSource, or remove the property and check the fencing token in your own writes.");

@@ -36,6 +36,13 @@ record StoreChoice(
                         beans.getBeanProvider(ProviderOpener.class).getIfAvailable())
                 .or(this::replacedDatabase);
         Optional<String> newStore = Optional.ofNullable(limits.movingTo()).filter(uri -> !uri.isBlank());
+        if (limits.useSpringRedis() && (opener.isPresent() || properties.uri() != null)) {
+            String other = opener.isPresent() ? "a ProviderOpener bean" : "leasehold.uri";
+            new ProbableMistakes(environment)
+                    .report(
+                            "leasehold.use-spring-redis has no effect, because " + other + " names the store",
+                            "Remove that, or set leasehold.use-spring-redis=false.");
+        }
         List<ProviderSettings> stores = new ArrayList<>();
         try {
             if (opener.isPresent()) {
@@ -108,12 +115,7 @@ record StoreChoice(
         String uri = properties.uri();
         Supplier<ProviderSettings.Builder> source;
         if (uri != null) {
-            if (limits.useSpringRedis()) {
-                new ProbableMistakes(environment)
-                        .report(
-                                "leasehold.use-spring-redis has no effect, because leasehold.uri is set",
-                                "Remove leasehold.uri, or set leasehold.use-spring-redis=false.");
-            }
+
             source = () -> ProviderSettings.from(uri);
         } else if (limits.useSpringRedis()) {
             ApplicationRedis redis = new ApplicationRedis(beans, environment);

@@ -6,8 +6,16 @@ final class TestRun {
     private TestRun() {}
 
     static boolean isStarting() {
+        return isCalledFrom("org.springframework.test.context.");
+    }
+
+    /** Also if the test starts the application by itself. */
+    static boolean isInAnyTest() {
+        return isStarting() || isCalledFrom("org.junit.") || isCalledFrom("org.testng.");
+    }
+
+    private static boolean isCalledFrom(String packages) {
         return StackWalker.getInstance()
-                .walk(frames ->
-                        frames.anyMatch(frame -> frame.getClassName().startsWith("org.springframework.test.context.")));
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith(packages)));
     }
 }

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.test.context.TestContextManager;
 
 /** Which database keeps the leases, and with which password. */
@@ -88,6 +91,24 @@ class ApplicationDatabaseTest {
                             .isTrue();
                     assertThat(hasLeases(other)).isFalse();
                 });
+    }
+
+    /** The other thread hides this test from the application. */
+    @Test
+    void anEmbeddedDatabaseOutsideATestDoesNotTakeTheLeases() {
+        CompletableFuture.runAsync(
+                        () -> application
+                                .withBean(
+                                        DataSource.class,
+                                        () -> new EmbeddedDatabaseBuilder()
+                                                .setType(EmbeddedDatabaseType.H2)
+                                                .generateUniqueName(true)
+                                                .build())
+                                .run(context -> assertThat(hasLeases(context.getBean(DataSource.class)))
+                                        .isFalse()),
+                        task -> new Thread(task).start())
+                .join();
+        assertThat(hasLeases(new DriverManagerDataSource(url, "ann", "first"))).isTrue();
     }
 
     @SpringBootTest(

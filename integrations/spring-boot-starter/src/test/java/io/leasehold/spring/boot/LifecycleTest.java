@@ -9,10 +9,12 @@ import io.leasehold.spring.CurrentLease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.Leased;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -22,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -60,6 +63,46 @@ class LifecycleTest {
                 .withBean(Outbox.class)
                 .run(context -> assertThat(context).hasNotFailed());
         assertThat(isShipped).isTrue();
+    }
+
+    static class Warehouse implements DisposableBean {
+        private volatile boolean isOpen = true;
+
+        @Leased("stock")
+        boolean isOpen() {
+            return isOpen;
+        }
+
+        @Override
+        public void destroy() {
+            isOpen = false;
+        }
+    }
+
+    /** Runs its tasks only when it is destroyed. */
+    static class Backlog implements Executor, DisposableBean {
+        private final List<Runnable> tasks = new ArrayList<>();
+
+        @Override
+        public void execute(Runnable task) {
+            tasks.add(task);
+        }
+
+        @Override
+        public void destroy() {
+            tasks.forEach(Runnable::run);
+        }
+    }
+
+    @Test
+    void executorsDrainBeforeLeasedBeansAreDestroyed() {
+        CompletableFuture<Boolean> wasOpen = new CompletableFuture<>();
+        application
+                .withBean(Warehouse.class)
+                .withBean(Backlog.class)
+                .run(context -> wasOpen.completeAsync(
+                        context.getBean(Warehouse.class)::isOpen, context.getBean(Backlog.class)));
+        assertThat(wasOpen).isCompletedWithValue(true);
     }
 
     /** Exits while a request waits for a key, which its holder releases during the drain. */
@@ -124,6 +167,19 @@ class LifecycleTest {
             }
             await().until(receiver::isRunning);
         });
+    }
+
+    @Test
+    void whatALeaderOnlyBeanDependsOnDoesNotStartOnAStandby() throws Exception {
+        try (LeaseClient leader = LeaseClient.open(uri);
+                Lease leads = leader.acquire("consumer")) {
+            application
+                    .withBean("feed", StarterTest.Listener.class)
+                    .withBean(Receiver.class, Receiver::new, definition -> definition.setDependsOn("feed"))
+                    .run(context -> assertThat(
+                                    context.getBean("feed", Lifecycle.class).isRunning())
+                            .isFalse());
+        }
     }
 
     @EnableScheduling

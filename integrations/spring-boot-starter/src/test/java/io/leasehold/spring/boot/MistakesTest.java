@@ -19,13 +19,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.test.context.TestContextManager;
 
 /** What can never work stops the start, and what is probably wrong gets one warning. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -93,6 +96,30 @@ class MistakesTest {
                 "Orders.ship",
                 "30s");
         requireRefused(wrong.withBean(StarterTest.Listener.class), "@LeaderOnly", "30s");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"key=${of.another.profile}, of.another.profile", "key=#{@tenant}, there is no bean"})
+    void aLazyBeanMayLackWhatOnlyAnotherProfileHas(String property, String problem, CapturedOutput log) {
+        requireOneWarningOrStrictRefusal(
+                application
+                        .withBean(Orders.class, Orders::new, definition -> definition.setLazyInit(true))
+                        .withPropertyValues(property),
+                log,
+                problem);
+    }
+
+    @SpringBootTest(
+            classes = {Orders.class, LeaseholdAutoConfiguration.class},
+            properties = {"leasehold.uri=local:part", "leasehold.fenced-transactions=true", "key=#{@tenant}"})
+    static class Part {}
+
+    @Test
+    void aTestMayLeaveOutTheDatabaseAndOtherBeans() {
+        try (ConfigurableApplicationContext context = (ConfigurableApplicationContext)
+                new TestContextManager(Part.class).getTestContext().getApplicationContext()) {
+            assertThat(context.isRunning()).isTrue();
+        }
     }
 
     @Test

@@ -1,0 +1,20 @@
+package io.leasehold.spring;
+
+import io.leasehold.LeaseClient;
+
+/** Recognises the tests of an application, which start only a part of it and mock the rest. */
+final class ApplicationTests {
+
+    private ApplicationTests() {}
+
+    static boolean isStarting() {
+        return StackWalker.getInstance()
+                .walk(frames ->
+                        frames.anyMatch(frame -> frame.getClassName().startsWith("org.springframework.test.context.")));
+    }
+
+    /** Mocks have generated or nested classes. They cannot tell a store's limits, and a test may verify that nobody has called them. */
+    static boolean isMock(LeaseClient client) {
+        return client.getClass().getName().contains("$");
+    }
+}
