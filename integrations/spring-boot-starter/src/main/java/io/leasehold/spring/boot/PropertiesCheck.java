@@ -51,11 +51,11 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
         }
     }
 
-    /** A transaction manager may have a data source that is no bean. */
+    /** A transaction manager may have a data source that is no bean. No signature may name its type, because spring-tx is optional. */
     private boolean hasDatabase() {
         return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class).length > 0
                 || beans.getBeansOfType(TransactionManager.class).values().stream()
-                        .anyMatch(manager ->
+                        .anyMatch((Object manager) ->
                                 BeanProperties.read(manager, "dataSource").isPresent());
     }
 
