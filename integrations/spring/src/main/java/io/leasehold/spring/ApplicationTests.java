@@ -13,8 +13,9 @@ final class ApplicationTests {
                         frames.anyMatch(frame -> frame.getClassName().startsWith("org.springframework.test.context.")));
     }
 
-    /** Mocks have generated or nested classes. They cannot tell a store's limits, and a test may verify that nobody has called them. */
+    /** Outside a test, a generated class may be a proxy of a real client. Mocks cannot tell a store's limits, and a test may verify that nobody has called them. */
     static boolean isMock(LeaseClient client) {
-        return client.getClass().getName().contains("$");
+        String type = client.getClass().getName();
+        return type.contains("$MockitoMock") || (type.contains("$") && isStarting());
     }
 }

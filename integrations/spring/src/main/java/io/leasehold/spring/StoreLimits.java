@@ -17,10 +17,10 @@ final class StoreLimits {
 
     /** Throws if the store would refuse each acquire of this user of a lease. */
     static void require(LeaseClient client, LeaseSpec spec, String user) {
-        if (ApplicationTests.isMock(client)) {
+        ProviderTraits traits = ApplicationTests.isMock(client) ? null : client.traits();
+        if (traits == null) { // also the answer of a stub
             return;
         }
-        ProviderTraits traits = client.traits();
         boolean isConnected = traits.withdrawn().size() < Capability.values().length;
         Duration minimum = isConnected ? traits.smallestTtl() : LOWEST_MINIMUM_TTL;
         if (spec.ttl().compareTo(minimum) < 0) {

@@ -139,7 +139,7 @@ final class ApplicationDatabase {
                             "Set leasehold.uri to the database that all instances use for leases.");
         }
         Optional<Object> outer = bean.map(Object.class::cast);
-        Optional<Object> ofOptions = usesProperty ? outer : pool();
+
         // another user may have another default schema, and so other leases
         Optional<Object> ofLogin = usesProperty
                 ? pool().filter(pool -> !isElsewhere && user(Optional.of(pool)).equals(user(outer)))
@@ -147,7 +147,7 @@ final class ApplicationDatabase {
                 : pool();
         return (usesProperty ? configuredUrl() : ofPool).map(url -> () -> {
             Map<String, String> ofDriver = new LinkedHashMap<>();
-            ofOptions.ifPresent(pool -> addOptions(pool, ofDriver));
+            outer.ifPresent(pool -> addOptions(pool, ofDriver));
             Optional<Object> login = ofLogin.map(ApplicationDatabase::login);
             user(login).ifPresent(user -> ofDriver.put("user", user));
             password(login).ifPresent(password -> ofDriver.put("password", password));

@@ -4,6 +4,7 @@ import io.leasehold.Durations;
 import io.leasehold.spring.FencedTransactions;
 import io.leasehold.spring.LeaseSetupException;
 import javax.sql.DataSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.aot.AotDetector;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -39,11 +40,13 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
     private void requireFencing() {
         String asked = "leasehold.fenced-transactions is true, but no write would be fenced: ";
         if (!hasSpringJdbc() || !hasDatabase()) {
+            LeaseSetupException mistake = new LeaseSetupException(
+                    asked + "the application has no " + (hasSpringJdbc() ? "DataSource" : "spring-jdbc"),
+                    "The property covers only JDBC and JPA. Add spring-boot-starter-jdbc and a DataSource, or remove the property and check the fencing token in your own writes.");
             if (!TestRun.isStarting()) { // a test may leave the database out
-                throw new LeaseSetupException(
-                        asked + "the application has no " + (hasSpringJdbc() ? "DataSource" : "spring-jdbc"),
-                        "The property covers only JDBC and JPA. Add spring-boot-starter-jdbc and a DataSource, or remove the property and check the fencing token in your own writes.");
+                throw mistake;
             }
+            LoggerFactory.getLogger(LeaseholdAutoConfiguration.class).warn(mistake.getMessage());
         } else if (!hasGate(beans)) {
             throw new LeaseSetupException(
                     asked + "the property was off when Spring chose the beans",

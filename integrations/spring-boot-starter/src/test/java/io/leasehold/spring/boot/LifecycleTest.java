@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -111,6 +112,9 @@ class LifecycleTest {
             AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
             if (arguments[0].equals("own")) {
                 context.registerBean(LeaseClient.class, () -> LeaseClient.open("local:drain"));
+            } else if (arguments[0].equals("proxied")) {
+                context.registerBean(LeaseClient.class, () ->
+                        (LeaseClient) new ProxyFactory(LeaseClient.open("local:drain")).getProxy());
             }
             context.register(Orders.class, LeaseholdAutoConfiguration.class);
             context.refresh();
@@ -129,7 +133,7 @@ class LifecycleTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"starter", "own"})
+    @ValueSource(strings = {"starter", "own", "proxied"})
     void aRequestGetsItsLeaseWhileTheJvmShutsDown(String client) throws Exception {
         assertThat(Jvm.run(List.of(), "-Dleasehold.uri=local:drain", Draining.class.getName(), client))
                 .contains("shipped: true", "closed: true");

@@ -115,10 +115,11 @@ class MistakesTest {
     static class Part {}
 
     @Test
-    void aTestMayLeaveOutTheDatabaseAndOtherBeans() {
+    void aTestMayLeaveOutTheDatabaseAndOtherBeans(CapturedOutput log) {
         try (ConfigurableApplicationContext context = (ConfigurableApplicationContext)
                 new TestContextManager(Part.class).getTestContext().getApplicationContext()) {
             assertThat(context.isRunning()).isTrue();
+            assertThat(log.getAll()).contains("no write would be fenced", "there is no bean @tenant");
         }
     }
 
