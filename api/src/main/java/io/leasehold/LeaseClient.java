@@ -223,6 +223,14 @@ public interface LeaseClient extends AutoCloseable {
     ProviderTraits traits();
 
     /**
+     * Counts the calls that wait because this client has as many under way as its store takes. A call that waits for too long fails unsent, with a
+     * {@link LeaseUnavailableException} that says "overloaded". Callers that wait for another holder are not counted. Does not block.
+     */
+    default int queuedCalls() {
+        return 0;
+    }
+
+    /**
      * Whether this client grants nothing any more to callers that wait, because {@link #close()} was called or the JVM
      * shuts down. Once true, it stays true. Other errors of a call may be worth a repetition.
      */
@@ -299,7 +307,8 @@ public interface LeaseClient extends AutoCloseable {
          * Sets where the client's own work runs: heartbeats, waiters' tries, background releases, completions of futures. Daemon
          * threads of the client if not set.
          *
-         * @param executor not closed by the client; runs each task soon although others block, or heartbeats are missed
+         * @param executor not closed by the client; should run each task soon although others block. A heartbeat that it has not begun within
+         *     100 ms runs on a thread of the client
          */
         Builder requestExecutor(Executor executor);
 

@@ -238,8 +238,14 @@ final class Acquirer {
         }
         while (true) {
             long sentAt = clock.nanoTime();
-            try {
-                AcquireResult result = provider.acquire(attempt.request, attempt.caller.requestTimeout());
+            boolean isSent = false;
+            try (Admission.Place place = provider.admit(attempt.caller)) {
+                if (place.hasWaited()) {
+                    attempt.admitted(clock.start());
+                    sentAt = clock.nanoTime();
+                }
+                isSent = true;
+                AcquireResult result = provider.acquire(attempt.request, place);
                 boolean waits = result instanceof HeldByOther held
                         && attempt.placeIn(held.record()).isPresent();
                 if (attempt.mayHaveHappened && !waits && !(result instanceof AcquireResult.Granted)) {
@@ -247,7 +253,7 @@ final class Acquirer {
                 }
                 return result;
             } catch (LeaseUnavailableException e) {
-                attempt.caller.requestFailedAfter(clock.nanoTime() - sentAt);
+                attempt.caller.requestFailedAfter(isSent ? clock.nanoTime() - sentAt : 0);
                 refused(attempt, Outcome.UNAVAILABLE, String.valueOf(e.getMessage()));
                 if (!attempt.mayHaveHappened) {
                     throw e;
@@ -259,7 +265,11 @@ final class Acquirer {
                 attempt.mayHaveHappened = true;
                 noAnswer(attempt, sentAt, e);
             } catch (InterruptedException | RuntimeException e) {
-                giveUp(attempt);
+                if (isSent || attempt.mayHaveHappened || attempt.request.turn().isLater()) {
+                    giveUp(attempt);
+                } else {
+                    refused(attempt, Outcome.UNAVAILABLE, e.toString());
+                }
                 throw e;
             }
         }

@@ -15,7 +15,7 @@ final class Attempt {
     final AcquireRequest request;
 
     /** Before the first request was sent that may have brought about the answer. The window counts from here. */
-    final Start start;
+    Start start;
 
     /** As {@link #start}, of the request that took the place in the queue of the record. */
     final Start joined;
@@ -47,6 +47,13 @@ final class Attempt {
     /** Asks whether its turn has come, and confirms it with a write that counts from now. */
     Attempt confirming(Start now) {
         return new Attempt(caller, request.withTurn(Turn.CONFIRM), now, joined);
+    }
+
+    /** The attempt has waited for its admission. If nothing that it has sent can bring the grant, that wait does not shorten the lease. */
+    void admitted(Start now) {
+        if (sends == 0 && request.turn() != Turn.AWAIT) {
+            start = now;
+        }
     }
 
     /** How many are in front of it in the queue of the record; empty if it is not there. */

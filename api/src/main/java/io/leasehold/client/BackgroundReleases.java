@@ -29,7 +29,7 @@ final class BackgroundReleases {
         if (isClosed) {
             abandon(release);
         } else {
-            threads.request(() -> send(release));
+            threads.release(() -> send(release));
         }
         return release.told;
     }

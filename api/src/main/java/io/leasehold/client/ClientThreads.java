@@ -1,6 +1,7 @@
 package io.leasehold.client;
 
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseScheduler;
@@ -18,6 +19,7 @@ import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,16 +46,20 @@ final class ClientThreads implements AutoCloseable {
     private static final Duration IDLE = Duration.ofSeconds(5);
     private static final Duration END = Duration.ofSeconds(1);
     private static final Duration OFFER_AGAIN = Duration.ofMillis(20);
+    private static final Duration LONGEST_HEARTBEAT_DELAY = Duration.ofMillis(100);
     private static final AtomicInteger CLIENTS = new AtomicInteger();
 
     final LeaseScheduler scheduler;
-    private final ExecutorService ownRequests;
+    private final ThreadPoolExecutor ownRequests;
+    private final ThreadPoolExecutor ownReleases;
     private final ExecutorService ownHeartbeats;
     private final ExecutorService ownCallbacks;
     private final Executor requests;
+    private final Executor releases;
     private final Executor heartbeats;
     private final Executor completions;
     private final Executor callbacks;
+    private final boolean backsUpHeartbeats;
     private final ThreadLocal<Boolean> inside = ThreadLocal.withInitial(() -> false);
     private final List<LeaseListener> listeners;
     private final CallbackQueue events = new CallbackQueue();
@@ -62,17 +68,21 @@ final class ClientThreads implements AutoCloseable {
         String name = "leasehold-" + CLIENTS.incrementAndGet();
         scheduler = builder.clock().newScheduler(name + "-timer");
         ownRequests = pool(REQUEST_THREADS, name + "-request-");
+        ownReleases = pool(REQUEST_THREADS, name + "-request-release-");
         ownHeartbeats = pool(HEARTBEAT_THREADS + LISTENING_THREADS, name + "-heartbeat-");
         // without a limit: the application may block as many callbacks as it likes, and the next one still runs
         ownCallbacks = pool(Integer.MAX_VALUE, name + "-callback-");
         requests = Objects.requireNonNullElse(builder.requestExecutor, ownRequests);
         heartbeats = Objects.requireNonNullElse(builder.requestExecutor, ownHeartbeats);
+        releases = Objects.requireNonNullElse(builder.requestExecutor, ownReleases);
+        // another clock may jump, and so cannot tell that an executor is late
+        backsUpHeartbeats = builder.requestExecutor != null && builder.clock().equals(LeaseClock.system());
         completions = Objects.requireNonNullElse(builder.requestExecutor, ownCallbacks);
         callbacks = Objects.requireNonNullElse(builder.callbackExecutor, ownCallbacks);
         listeners = new CopyOnWriteArrayList<>(builder.listeners);
     }
 
-    private static ExecutorService pool(int most, String prefix) {
+    private static ThreadPoolExecutor pool(int most, String prefix) {
         IdleThreadsFirst waiting = new IdleThreadsFirst();
         AtomicInteger count = new AtomicInteger();
         return new ThreadPoolExecutor(
@@ -112,13 +122,41 @@ final class ClientThreads implements AutoCloseable {
         offer(requests, marked(task));
     }
 
+    /** As {@link #request}, for the release of a lease, which must not wait behind acquires. */
+    void release(Runnable task) {
+        offer(releases, marked(task));
+    }
+
+    /** How many tasks wait for one of the client's own threads. */
+    int queuedRequests() {
+        return ownRequests.getQueue().size() + ownReleases.getQueue().size();
+    }
+
     void requestAfter(Duration delay, Runnable task) {
         LeaseScheduler.Timer unused = scheduler.schedule(() -> request(task), delay);
     }
 
     /** Runs a task that sends heartbeats; does nothing once closed. */
     void heartbeat(Runnable task) {
-        offer(heartbeats, marked(task));
+        if (!backsUpHeartbeats) {
+            offer(heartbeats, marked(task));
+            return;
+        }
+        // the application's executor may be full of acquires, or of heartbeats that get no answer
+        AtomicBoolean hasBegun = new AtomicBoolean();
+        Runnable once = marked(() -> {
+            if (!hasBegun.getAndSet(true)) {
+                task.run();
+            }
+        });
+        LeaseScheduler.Timer unused = scheduler.schedule(
+                () -> {
+                    if (!hasBegun.get()) {
+                        offer(ownHeartbeats, once);
+                    }
+                },
+                LONGEST_HEARTBEAT_DELAY);
+        offer(heartbeats, once);
     }
 
     /** Completes a future of the application's, never on a thread that other callbacks may block. */
@@ -153,6 +191,12 @@ final class ClientThreads implements AutoCloseable {
                 }
             }
         };
+    }
+
+    /** Replaces the timer's thread if it has died, and delivers the events that are left. */
+    void repair() {
+        LeaseScheduler.Timer unused = scheduler.schedule(() -> {}, Duration.ZERO);
+        events.repair();
     }
 
     /** Whether the calling thread is at work for this client, so that it must not wait for the client's end. */
@@ -201,6 +245,7 @@ final class ClientThreads implements AutoCloseable {
     final class CallbackQueue {
         private final Queue<Runnable> queue = new ArrayDeque<>();
         private boolean draining;
+        private @Nullable Thread drainer;
 
         synchronized void add(Runnable callback) {
             queue.add(callback);
@@ -223,7 +268,34 @@ final class ClientThreads implements AutoCloseable {
             }
         }
 
+        /** Delivers again, in case the task for that was lost. */
+        void repair() {
+            synchronized (this) {
+                draining = drainer != null;
+            }
+            deliver();
+        }
+
         private void drain() {
+            synchronized (this) {
+                if (drainer != null) {
+                    return;
+                }
+                drainer = Thread.currentThread();
+            }
+            try {
+                runAll();
+            } finally {
+                synchronized (this) {
+                    if (Thread.currentThread().equals(drainer)) {
+                        drainer = null;
+                        draining = false;
+                    }
+                }
+            }
+        }
+
+        private void runAll() {
             for (Runnable next = take(); next != null; next = take()) {
                 try {
                     next.run();
@@ -235,6 +307,9 @@ final class ClientThreads implements AutoCloseable {
 
         private synchronized @Nullable Runnable take() {
             draining = !queue.isEmpty();
+            if (!draining) {
+                drainer = null;
+            }
             return queue.poll();
         }
     }
@@ -244,6 +319,7 @@ final class ClientThreads implements AutoCloseable {
     public void close() {
         scheduler.close();
         ownRequests.shutdownNow();
+        ownReleases.shutdownNow();
         ownHeartbeats.shutdownNow();
         ownCallbacks.shutdown();
         if (isInside()) {
@@ -252,7 +328,7 @@ final class ClientThreads implements AutoCloseable {
             return;
         }
         try {
-            for (ExecutorService pool : List.of(ownRequests, ownHeartbeats, ownCallbacks)) {
+            for (ExecutorService pool : List.of(ownRequests, ownReleases, ownHeartbeats, ownCallbacks)) {
                 if (!pool.awaitTermination(END.toMillis(), TimeUnit.MILLISECONDS)) {
                     LOG.warn("a request or callback still runs after close; its thread ends with it");
                 }

@@ -56,6 +56,7 @@ final class Engine implements LeaseClient {
     private final Waiters waiters;
     private final SweepSchedule sweeps;
     private final ScheduledTasks tasks;
+    private final Recovery recovery;
     private final LeaseClock time;
     private final CheckpointHook checkpointHook;
     private final Optional<ShutdownHook> shutdownHook;
@@ -70,7 +71,7 @@ final class Engine implements LeaseClient {
         RandomGenerator random = builder.random;
         Supplier<LeaseId> leaseIds = () -> new LeaseId(random.nextLong(), random.nextLong());
         this.sweeps = new SweepSchedule(provider, threads);
-        this.tasks = new ScheduledTasks(threads);
+        this.tasks = new ScheduledTasks(threads, builder.clock());
         this.time = builder.clock();
         this.releaser = new Releaser(provider, threads, clock, calls, leaseIds, new AroundRelease());
         KeepAlive keepAlive =
@@ -84,6 +85,16 @@ final class Engine implements LeaseClient {
                 builder.stopsWaitingAtShutdown ? Optional.of(new ShutdownHook(waiters::stop)) : Optional.empty();
         Duration retention = Objects.requireNonNullElse(builder.retention, CleanupSchedule.DEFAULT_RETENTION);
         new CleanupSchedule(provider, threads, clock, random, retention).start();
+        this.recovery = new Recovery(provider, threads, leases, this::restartTasks);
+        if (time.equals(LeaseClock.system())) { // the watchdog's thread follows no other clock
+            MemoryWatchdog.add(recovery);
+        }
+    }
+
+    private void restartTasks() {
+        waiters.repair();
+        tasks.repair();
+        watches.forEach(KeyWatch::repair);
     }
 
     private final class AroundRelease implements Releaser.Listener {
@@ -107,7 +118,7 @@ final class Engine implements LeaseClient {
     }
 
     void beforeCheckpoint() {
-        Optional<WriteLeaseProvider> opened = provider.detach();
+        Optional<WriteLeaseProvider> opened = provider.detach("the connection was closed for a checkpoint");
         leases.loseAll(); // must precede the close: a store may take that for the death of the holder
         opened.ifPresent(WriteLeaseProvider::close);
     }
@@ -155,16 +166,21 @@ final class Engine implements LeaseClient {
     }
 
     private void enqueue(PendingAcquire caller, CompletableFuture<Lease> told) {
+        recovery.remember(caller, told);
         CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> {
             Optional<PendingAcquire> stay = waiters.stayAfter(caller, error);
             if (stay.isPresent()) {
                 enqueue(stay.get(), told);
+                recovery.forget(caller);
             } else {
                 threads.complete(() -> complete(told, caller, lease, error));
             }
         });
         // whoever ends the future, also by orTimeout or complete, waits no longer
-        CompletableFuture<Lease> unusedToo = told.whenComplete((lease, error) -> caller.result.cancel(false));
+        CompletableFuture<Lease> unusedToo = told.whenComplete((lease, error) -> {
+            caller.result.cancel(false);
+            recovery.forget(caller);
+        });
         waiters.enqueue(caller);
     }
 
@@ -233,6 +249,11 @@ final class Engine implements LeaseClient {
     }
 
     @Override
+    public int queuedCalls() {
+        return provider.queuedCalls();
+    }
+
+    @Override
     public Watch watch(String key, Consumer<LeaseRecord> listener) {
         calls.requireNotClosed();
         KeyWatch watch = new KeyWatch(provider, threads, LeaseSpec.requireKey(key), listener, watches::remove);
@@ -273,6 +294,7 @@ final class Engine implements LeaseClient {
             return Optional.empty();
         }
         waiters.stop();
+        provider.beginClose();
         tasks.close();
         watches.forEach(KeyWatch::close);
         return Optional.of(freeEverything());
@@ -301,7 +323,7 @@ final class Engine implements LeaseClient {
     }
 
     private CompletableFuture<Void> onRequestThreads(Stream<Runnable> work) {
-        return CompletableFuture.allOf(work.map(task -> CompletableFuture.runAsync(task, threads::request)
+        return CompletableFuture.allOf(work.map(task -> CompletableFuture.runAsync(task, threads::release)
                         .exceptionally(e -> {
                             LOG.error("a task of the client failed", e);
                             return null;
@@ -310,6 +332,7 @@ final class Engine implements LeaseClient {
     }
 
     void endClose() {
+        MemoryWatchdog.remove(recovery);
         threads.close();
         checkpointHook.forget();
         shutdownHook.ifPresent(ShutdownHook::close);

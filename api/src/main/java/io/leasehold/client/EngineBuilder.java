@@ -68,6 +68,7 @@ public final class EngineBuilder implements LeaseClient.Builder {
     Duration retention;
 
     RandomGenerator random = new SecureRandom();
+    Admission.Blocking blocking = Admission.Blocking.REAL;
     boolean stopsWaitingAtShutdown = true;
     private boolean connectsInBackground;
     private Duration firstAttempt = Duration.ZERO;

@@ -110,6 +110,10 @@ final class HeartbeatTries {
         return underWay == 1 && one.ticket() == ticket;
     }
 
+    synchronized boolean isIdle() {
+        return underWay == 0;
+    }
+
     synchronized boolean isListening() {
         return listening != null;
     }

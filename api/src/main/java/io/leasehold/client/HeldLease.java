@@ -90,6 +90,12 @@ final class HeldLease {
     /** Whether the back end confirmed the release. Then nothing more is to be asked. */
     volatile boolean isFreed;
 
+    /** Whether the application has got the lease, so that it has heartbeats. */
+    volatile boolean isStarted;
+
+    /** Whether the event of its end is on its way to the listeners. Guarded by this. */
+    boolean isEndPublished;
+
     private final ValidityClock clock;
     private final BiConsumer<HeldLease, LossReason> onEnd;
     private final AtomicReference<Phase> phase;
@@ -238,16 +244,20 @@ final class HeldLease {
     }
 
     /** The listeners were told of the end. Those who asked for it follow, each on a thread of its own. */
-    void tellEnded(Consumer<Runnable> threads) {
+    void tellEnded(Consumer<Runnable> threads, Runnable whenTold) {
         CompletableFuture<LossReason> asked;
         synchronized (this) {
             asked = ended;
             if (asked == null) {
                 ended = CompletableFuture.completedFuture(endReason());
+                whenTold.run();
                 return;
             }
         }
-        threads.accept(() -> asked.complete(endReason()));
+        threads.accept(() -> {
+            asked.complete(endReason());
+            whenTold.run();
+        });
     }
 
     /** The application's side of a lease. */

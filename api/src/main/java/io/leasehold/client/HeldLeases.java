@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,10 @@ final class HeldLeases {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
     private final Map<LeaseId, HeldLease> leases = new ConcurrentHashMap<>();
+
+    /** Leases that are lost, until the application has been told. */
+    private final Set<HeldLease> untold = ConcurrentHashMap.newKeySet();
+
     private final ClientThreads threads;
     private final ValidityClock clock;
     private final OpenCalls calls;
@@ -75,7 +80,24 @@ final class HeldLeases {
         return handle;
     }
 
+    /** Tells each end that has gone untold, and keeps the other leases alive. */
+    void repair() {
+        for (HeldLease lease : leases.values()) {
+            if (lease.isHeld()) {
+                keepAlive.repair(lease);
+            } else if (leases.containsKey(lease.fence.leaseId())) {
+                untold.add(lease);
+            }
+        }
+        List.copyOf(untold).forEach(lease -> ended(lease, lease.endReason()));
+        keepAlive.repairGroups();
+    }
+
+    /** A repair may call this a second time. */
     private void ended(HeldLease lease, LossReason reason) {
+        if (reason != LossReason.RESIGNED) {
+            untold.add(lease);
+        }
         long now = clock.nanoTime();
         Duration heldFor = Duration.ofNanos(now - lease.grantedAt);
         leases.remove(lease.fence.leaseId());
@@ -86,18 +108,21 @@ final class HeldLeases {
         }
         Optional<Duration> limit = reason == LossReason.EXPIRED ? lease.reachedLimit() : Optional.empty();
         synchronized (lease) { // so that the end is the last that the listeners hear of it
-            limit.ifPresent(length -> threads.addEvent(() -> new LeaseEvent.BeatMissed(
-                    lease.fence,
-                    Duration.ZERO,
-                    Duration.ZERO,
-                    Optional.of(new HeldTooLongException(lease.fence, length)),
-                    now)));
-            threads.addEvent(() -> reason == LossReason.RESIGNED
-                    ? new LeaseEvent.Released(lease.fence, heldFor, now)
-                    : new LeaseEvent.Lost(lease.fence, reason, heldFor, now));
+            if (!lease.isEndPublished) {
+                limit.ifPresent(length -> threads.addEvent(() -> new LeaseEvent.BeatMissed(
+                        lease.fence,
+                        Duration.ZERO,
+                        Duration.ZERO,
+                        Optional.of(new HeldTooLongException(lease.fence, length)),
+                        now)));
+                threads.addEvent(() -> reason == LossReason.RESIGNED
+                        ? new LeaseEvent.Released(lease.fence, heldFor, now)
+                        : new LeaseEvent.Lost(lease.fence, reason, heldFor, now));
+                lease.isEndPublished = true;
+            }
         }
         threads.deliverEvents();
-        lease.tellEnded(threads::complete);
+        lease.tellEnded(threads::complete, () -> untold.remove(lease));
         if (reason != LossReason.RESIGNED && !lease.isForgotten) {
             LOG.warn(
                     "lost the lease of '{}' with token {}: {}; {}",

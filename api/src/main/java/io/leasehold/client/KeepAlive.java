@@ -94,8 +94,28 @@ final class KeepAlive {
     }
 
     void start(HeldLease lease) {
+        lease.isStarted = true;
         watchLimit(lease);
         heartbeatAfter(lease, jittered(lease.timing.period()), lease.validFrom);
+    }
+
+    /** Sets the alarms of a lease again, in case one was lost. */
+    void repair(HeldLease lease) {
+        watchExpiry(lease);
+        watchLimit(lease);
+        boolean isLate =
+                lease.remaining().plus(lease.timing.period()).toNanos() < lease.timing.windowNanos(lease.guard.ttl());
+        if (lease.isStarted && isLate && lease.tries.isIdle() && lease.group == null) {
+            heartbeatAfter(lease, Duration.ZERO, clock.nanoTime());
+        }
+    }
+
+    void repairGroups() {
+        List<Group> all;
+        synchronized (groups) {
+            all = List.copyOf(groups.values());
+        }
+        all.forEach(Group::repair);
     }
 
     private Duration jittered(Duration period) {
@@ -326,6 +346,7 @@ final class KeepAlive {
         private final AtomicInteger failedChecks = new AtomicInteger();
 
         private volatile boolean isOver;
+        private volatile LeaseScheduler.Timer expiry = () -> {};
 
         /** One stay of a lease in the group. A heartbeat does not extend a lease that has left while it was under way, also if it is back. */
         private static final class Member {
@@ -352,7 +373,15 @@ final class KeepAlive {
         private void watchExpiry() {
             if (!isOver) {
                 Duration next = Durations.max(shortestRemaining(), pauseAfterMiss(timing));
-                threads.scheduler.schedule(this::watchExpiry, next);
+                expiry.cancel();
+                expiry = threads.scheduler.schedule(this::watchExpiry, next);
+            }
+        }
+
+        private void repair() {
+            watchExpiry();
+            if (tries.isIdle()) {
+                heartbeatAfter(Duration.ZERO, clock.nanoTime());
             }
         }
 

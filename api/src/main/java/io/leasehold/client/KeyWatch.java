@@ -9,6 +9,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.Watch;
 import io.leasehold.client.ClientThreads.CallbackQueue;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ final class KeyWatch implements Watch {
     private @Nullable LeaseRecord last; // used by looks only
     private LeaseScheduler.Timer timer = () -> {}; // guarded by this
     private volatile boolean isClosed;
+    private final AtomicBoolean isReading = new AtomicBoolean();
 
     KeyWatch(
             ProviderConnection provider,
@@ -58,8 +60,29 @@ final class KeyWatch implements Watch {
         }
     }
 
+    /** Looks again, in case the task or the timer for that was lost. */
+    void repair() {
+        callbacks.repair();
+        threads.request(this::read);
+    }
+
     private void read() {
-        int asked = wanted.get();
+        if (isReading.getAndSet(true)) {
+            return;
+        }
+        try {
+            int asked = wanted.get();
+            readAndSchedule();
+            wanted.addAndGet(-asked);
+        } finally {
+            isReading.set(false);
+        }
+        if (wanted.get() > 0 && !isClosed) {
+            threads.request(this::read);
+        }
+    }
+
+    private void readAndSchedule() {
         Duration next = LONGEST_LOOK;
         try {
             LeaseRecord record = provider.inspect(key).orElseGet(() -> LeaseRecord.neverUsed(key));
@@ -80,9 +103,6 @@ final class KeyWatch implements Watch {
                 return;
             }
             timer = threads.scheduler.schedule(this::look, Durations.max(SHORTEST_LOOK, next));
-        }
-        if (wanted.addAndGet(-asked) > 0) {
-            threads.request(this::read);
         }
     }
 

@@ -31,6 +31,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -69,10 +70,13 @@ final class ProviderConnection implements AutoCloseable {
     private volatile boolean isClosed;
     private volatile @Nullable Long silentSince; // written under the monitor
     private boolean outage;
+    private volatile String lastFailure = "";
+    private volatile Admission admission;
 
     ProviderConnection(EngineBuilder builder, ClientThreads threads) {
         this.builder = builder;
         this.threads = threads;
+        this.admission = new Admission(OptionalInt.empty(), builder.clock(), builder.blocking);
     }
 
     void connect() {
@@ -92,18 +96,22 @@ final class ProviderConnection implements AutoCloseable {
         if (isClosed || since != checkpoints) {
             return false;
         }
+        admission = new Admission(
+                Objects.requireNonNullElse(opened.maxConcurrentRequests(), OptionalInt.empty()),
+                builder.clock(),
+                builder.blocking);
         provider = opened;
         return true;
     }
 
     /** Sends nothing more until {@link #reconnect}, and gives the provider for the caller to close. A provider that the application opened stays. */
-    synchronized Optional<WriteLeaseProvider> detach() {
+    synchronized Optional<WriteLeaseProvider> detach(String reason) {
         if (!builder.closesProvider) {
             return Optional.empty();
         }
         checkpoints++;
         isRestored = false;
-        connectFailure = new LeaseUnavailableException("the connection was closed for a checkpoint");
+        connectFailure = new LeaseUnavailableException(reason);
         Optional<WriteLeaseProvider> opened = Optional.ofNullable(provider);
         provider = null;
         return opened;
@@ -112,7 +120,8 @@ final class ProviderConnection implements AutoCloseable {
     /** Does not block, because the provider may need a pool that the application resumes only after this call. */
     void reconnect() {
         if (builder.closesProvider) {
-            detach().ifPresent(WriteLeaseProvider::close); // in case the checkpoint was not announced
+            detach("the client connects again")
+                    .ifPresent(WriteLeaseProvider::close); // in case the checkpoint was not announced
             firstAttempt = new CountDownLatch(1);
             isRestored = true;
             connectInBackground();
@@ -178,7 +187,42 @@ final class ProviderConnection implements AutoCloseable {
         return opened;
     }
 
-    AcquireResult acquire(AcquireRequest request, Duration timeout) throws InterruptedException {
+    /** Blocks until the caller may send an acquire. It closes the place before it makes another call. */
+    Admission.Place admit(PendingAcquire caller) throws InterruptedException {
+        Duration timeout = caller.requestTimeout();
+        return admit(caller.spec.key(), false, timeout, Durations.max(timeout, Duration.ofNanos(caller.timeLeft())));
+    }
+
+    Admission.Place admitRelease(String key, Duration timeout) throws InterruptedException {
+        return admit(key, true, timeout, timeout);
+    }
+
+    private Admission.Place admit(String key, boolean isRelease, Duration timeout, Duration limit)
+            throws InterruptedException {
+        awaitReconnection();
+        Admission.Place place = admission.enter(key, isRelease, timeout, limit);
+        if (place == null) {
+            throw overloaded(key);
+        }
+        return place;
+    }
+
+    LeaseUnavailableException overloaded(String key) {
+        return new LeaseUnavailableException("this client is overloaded, and has sent nothing for '" + key + "': "
+                + admission + ", and " + queuedCalls() + " calls wait"
+                + (isSilent() ? ". The last request has failed: " + lastFailure : ""));
+    }
+
+    int queuedCalls() {
+        return admission.waiting() + threads.queuedRequests();
+    }
+
+    /** The client closes, so only releases still wait for a place. */
+    void beginClose() {
+        admission.beginClose();
+    }
+
+    AcquireResult acquire(AcquireRequest request, Admission.Place place) throws InterruptedException {
         return send("acquire of '" + request.key() + "'", () -> {
             // a wrong setting or an unsafe back end does not mend itself, so nobody waits for that
             if (provider == null && connectFailure instanceof UnsafeBackendException refusal) {
@@ -186,7 +230,7 @@ final class ProviderConnection implements AutoCloseable {
             } else if (provider == null && connectFailure instanceof IllegalArgumentException refusal) {
                 throw refusal;
             }
-            AcquireResult result = connected().acquire(request, timeout);
+            AcquireResult result = connected().acquire(request, place.timeout());
             requireAnswerTo(request, result);
             return result;
         });
@@ -212,11 +256,15 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
-        return send("release of '" + request.key() + "'", () -> {
-            WriteLeaseProvider opened = provider;
-            // before the connection no request was sent, so there is nothing to release
-            return opened == null ? new ReleaseResult.NotHeld(Optional.empty()) : opened.release(request, timeout);
-        });
+        try (Admission.Place place = admitRelease(request.key(), timeout)) {
+            return send("release of '" + request.key() + "'", () -> {
+                WriteLeaseProvider opened = provider;
+                // before the connection no request was sent, so there is nothing to release
+                return opened == null
+                        ? new ReleaseResult.NotHeld(Optional.empty())
+                        : opened.release(request, place.timeout());
+            });
+        }
     }
 
     boolean canReleaseAndJoin() {
@@ -226,11 +274,13 @@ final class ProviderConnection implements AutoCloseable {
 
     ReleaseAndJoinResult releaseAndJoin(ReleaseRequest request, Join next, Duration timeout)
             throws InterruptedException {
-        return send("release of '" + request.key() + "'", () -> {
-            ReleaseAndJoinResult result = connected().releaseAndJoin(request, next, timeout);
-            requireAnswerTo(next.request(), result.next());
-            return result;
-        });
+        try (Admission.Place place = admitRelease(request.key(), timeout)) {
+            return send("release of '" + request.key() + "'", () -> {
+                ReleaseAndJoinResult result = connected().releaseAndJoin(request, next, place.timeout());
+                requireAnswerTo(next.request(), result.next());
+                return result;
+            });
+        }
     }
 
     Optional<LeaseRecord> inspect(String key) throws InterruptedException {
@@ -238,15 +288,20 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
-        return read("read of '" + key + "'", () -> connected().inspect(key, timeout));
+        try (Admission.Place place = admit(key, false, timeout, timeout)) {
+            return read("read of '" + key + "'", () -> connected().inspect(key, place.timeout()));
+        }
     }
 
     List<LeaseRecord> inspectAll(List<String> keys) throws InterruptedException {
-        return keys.isEmpty()
-                ? List.of()
-                : read(
-                        "read of " + keys.size() + " keys from '" + keys.get(0) + "'",
-                        () -> connected().inspectAll(keys, READ_TIMEOUT));
+        if (keys.isEmpty()) {
+            return List.of();
+        }
+        try (Admission.Place place = admit(keys.get(0), false, READ_TIMEOUT, READ_TIMEOUT)) {
+            return read(
+                    "read of " + keys.size() + " keys from '" + keys.get(0) + "'",
+                    () -> connected().inspectAll(keys, place.timeout()));
+        }
     }
 
     private <R> R read(String read, Request<R> request) throws InterruptedException {
@@ -262,7 +317,6 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     private <R> R send(String operation, Request<R> request) throws InterruptedException {
-        awaitReconnection();
         try {
             R result = Objects.requireNonNull(request.send(), "the provider answered null");
             if (silentSince != null) {
@@ -293,6 +347,7 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     private synchronized void noAnswer(LeaseException why) {
+        lastFailure = String.valueOf(why.getMessage());
         long now = builder.clock().nanoTime();
         Long since = silentSince;
         if (since == null) {
@@ -300,6 +355,20 @@ final class ProviderConnection implements AutoCloseable {
         } else if (!outage && now - since >= OUTAGE.toNanos()) {
             outage = true;
             LOG.warn("the back end does not answer; leases are lost if this lasts: {}", why.toString());
+        }
+    }
+
+    /** Sends a read past the queue. True also if there is no provider, or none that this client could open again. */
+    boolean works() throws InterruptedException {
+        WriteLeaseProvider opened = provider;
+        try {
+            if (opened != null && builder.closesProvider) {
+                Optional<LeaseRecord> unused = opened.inspect(LeaseAdmin.CLEANUP, READ_TIMEOUT);
+            }
+            return true;
+        } catch (RuntimeException e) {
+            LOG.debug("the provider does not answer", e);
+            return isClosed;
         }
     }
 

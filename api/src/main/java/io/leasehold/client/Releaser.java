@@ -185,7 +185,7 @@ final class Releaser {
     }
 
     void giveBackInBackground(HeldLease lease) {
-        threads.request(() -> giveBack(lease));
+        threads.release(() -> giveBack(lease));
     }
 
     /** As {@link #release}, for callers that cannot be told of a failure. */
@@ -225,8 +225,8 @@ final class Releaser {
         KeyCache.granted(rest.leaseId());
         long sent = clock.nanoTime();
         boolean isReplaced = false;
-        try {
-            isReplaced = provider.acquire(rest, timeoutOfCaller(lease.timing, sent)) instanceof AcquireResult.Granted;
+        try (Admission.Place place = provider.admitRelease(guard.key(), timeoutOfCaller(lease.timing, sent))) {
+            isReplaced = provider.acquire(rest, place) instanceof AcquireResult.Granted;
         } finally { // not before the answer: the release could overtake the request
             Duration later = left.minusNanos(clock.nanoTime() - sent);
             giveUpAfter(later, rest.leaseId(), lease);

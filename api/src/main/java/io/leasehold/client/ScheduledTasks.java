@@ -1,6 +1,7 @@
 package io.leasehold.client;
 
 import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -12,27 +13,36 @@ import java.util.concurrent.CompletableFuture;
 final class ScheduledTasks {
 
     private final ClientThreads threads;
+    private final LeaseClock clock;
     private final Set<Task> waiting = new LinkedHashSet<>();
     private boolean isClosed;
 
     private static final class Task {
         private final CompletableFuture<Void> result = new CompletableFuture<>();
+        private final Runnable work;
+        private final long dueNanos;
+
+        private Task(Runnable work, long dueNanos) {
+            this.work = work;
+            this.dueNanos = dueNanos;
+        }
     }
 
-    ScheduledTasks(ClientThreads threads) {
+    ScheduledTasks(ClientThreads threads, LeaseClock clock) {
+        this.clock = clock;
         this.threads = threads;
     }
 
     CompletableFuture<Void> schedule(Runnable work, Duration delay) {
-        Task task = new Task();
+        Duration bounded = Durations.min(delay, PendingAcquire.FOREVER);
+        Task task = new Task(work, clock.nanoTime() + bounded.toNanos());
         synchronized (this) {
             if (isClosed) {
                 return CompletableFuture.failedFuture(new IllegalStateException(OpenCalls.CLOSED));
             }
             waiting.add(task);
         }
-        LeaseScheduler.Timer timer = threads.scheduler.schedule(
-                () -> threads.complete(() -> run(task, work)), Durations.min(delay, PendingAcquire.FOREVER));
+        LeaseScheduler.Timer timer = threads.scheduler.schedule(() -> threads.complete(() -> run(task)), bounded);
         CompletableFuture<Void> unused = task.result.whenComplete((done, error) -> {
             timer.cancel();
             take(task);
@@ -40,10 +50,21 @@ final class ScheduledTasks {
         return task.result;
     }
 
-    private void run(Task task, Runnable work) {
+    /** Starts the tasks that are due, in case their timers were lost. */
+    void repair() {
+        List<Task> due;
+        synchronized (this) {
+            due = waiting.stream()
+                    .filter(task -> clock.nanoTime() - task.dueNanos > 0)
+                    .toList();
+        }
+        due.forEach(task -> threads.complete(() -> run(task)));
+    }
+
+    private void run(Task task) {
         if (!task.result.isDone() && take(task)) {
             try {
-                work.run();
+                task.work.run();
                 task.result.complete(null);
             } catch (RuntimeException | Error e) {
                 task.result.completeExceptionally(e);

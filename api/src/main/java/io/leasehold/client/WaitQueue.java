@@ -56,6 +56,9 @@ final class WaitQueue {
     /** After a hint that told nothing new: a back end that hints at each refused try must not make the client spin (rule 9.3). */
     private static final Duration PAUSE_AFTER_IDLE_HINT = Duration.ofMillis(20);
 
+    /** A try that has not begun after so long is lost. A release that takes a caller along ends earlier. */
+    private static final Duration LONGEST_START = Duration.ofSeconds(5);
+
     private final ProviderConnection provider;
     private final ClientThreads threads;
     private final ValidityClock clock;
@@ -71,6 +74,11 @@ final class WaitQueue {
     private final Deque<PendingAcquire> callers = new ArrayDeque<>();
     private Watch watch = Watch.NONE;
     private long tryBegan;
+
+    /** Only the try with the newest ticket runs. */
+    private long ticket;
+
+    private int runningTries;
 
     /** Whether the try that is under way is a release of this client. */
     private boolean isTakenAlong;
@@ -163,8 +171,55 @@ final class WaitQueue {
         if (own.isPresent()) {
             restBehind(own.get(), first); // on this thread: the release may come before another one has woken up
         } else {
-            first.run(() -> tryFor(first), threads);
+            dispatch(first);
         }
+    }
+
+    private void dispatch(PendingAcquire first) {
+        long own;
+        synchronized (this) {
+            own = ++ticket;
+        }
+        first.run(
+                () -> {
+                    synchronized (this) {
+                        if (own != ticket) {
+                            return;
+                        }
+                        runningTries++;
+                    }
+                    try {
+                        tryFor(first);
+                    } finally {
+                        synchronized (this) {
+                            runningTries--;
+                        }
+                    }
+                },
+                threads);
+    }
+
+    /** Tries again and ends the waits that are over, in case a task or a timer was lost. */
+    void repair() {
+        List<PendingAcquire> all;
+        boolean isTryLost;
+        synchronized (this) {
+            all = List.copyOf(callers);
+            isTryLost = state != State.RESTING
+                    && runningTries == 0
+                    && !all.isEmpty()
+                    && clock.nanoTime() - tryBegan > LONGEST_START.toNanos();
+            if (isTryLost) {
+                ticket++;
+                tryBegan = clock.nanoTime();
+            }
+        }
+        if (isTryLost) {
+            dispatch(all.get(0));
+        } else if (!all.isEmpty()) {
+            wake();
+        }
+        all.stream().filter(PendingAcquire::isOverdue).forEach(this::leave);
     }
 
     private synchronized boolean isAnswerNeeded() {
@@ -225,7 +280,7 @@ final class WaitQueue {
                 attempt.caller.localTurns = before.next();
             }
             acquirer.joined(attempt, result);
-            attempt.caller.run(() -> tryFor(attempt.caller), threads);
+            dispatch(attempt.caller);
         }
 
         @Override
@@ -252,6 +307,9 @@ final class WaitQueue {
     }
 
     private Rest ask(PendingAcquire first) throws InterruptedException {
+        if (first.isOverdue() && !first.wasRefused() && threads.queuedRequests() > 0) { // it has waited for a thread
+            throw provider.overloaded(key);
+        }
         tellLastMet(first);
         HeldLease lease = acquirer.tryInQueue(first);
         inOutage.reset();
@@ -376,7 +434,7 @@ final class WaitQueue {
                 state = State.TRYING_LAST; // its turn may have come unseen
                 tryBegan = clock.nanoTime();
                 timer.cancel();
-                next = () -> caller.run(() -> tryFor(caller), threads);
+                next = () -> dispatch(caller);
             } else if (lacksAnswer(caller) && overdue.add(caller)) {
                 next = awaitAnswer(caller);
             } else {

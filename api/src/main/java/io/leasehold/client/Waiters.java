@@ -218,6 +218,10 @@ final class Waiters {
         }
     }
 
+    void repair() {
+        queues.values().forEach(WaitQueue::repair);
+    }
+
     boolean isOver() {
         return isOver;
     }

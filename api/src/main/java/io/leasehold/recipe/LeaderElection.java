@@ -20,8 +20,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +46,7 @@ public final class LeaderElection implements AutoCloseable {
     /** From an error to the next request. It gives other candidates time to take over. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
+    private static final long PAUSE_NANOS = PAUSE.toNanos();
     private static final Duration SHORTEST_RETRY = Duration.ofMillis(50);
 
     private final LeaseClient client;
@@ -53,8 +54,9 @@ public final class LeaderElection implements AutoCloseable {
     private final Listener listener;
     private final Thread thread;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private CompletableFuture<Lease> firstRequest = new CompletableFuture<>(); // replaced before the thread starts
+    private CompletableFuture<Lease> request = new CompletableFuture<>(); // replaced before the thread starts
     private String lastError = ""; // used by the election's thread only
+    private boolean hasFailed; // used by the election's thread only
     private volatile @Nullable Leadership leadership;
     private volatile Watch watch = Watch.NONE;
     private volatile Sighting seen;
@@ -108,13 +110,13 @@ public final class LeaderElection implements AutoCloseable {
     }
 
     LeaderElection begin() {
-        firstRequest = client.acquireAsync(spec, UNLIMITED);
+        request = client.acquireAsync(spec, UNLIMITED);
         try {
             watch = client.watch(spec.key(), this::see);
             thread.start();
         } catch (RuntimeException | Error e) { // "unable to create native thread", for example
             watch.close();
-            withdraw(firstRequest);
+            withdraw(request);
             throw e;
         }
         return this;
@@ -126,16 +128,31 @@ public final class LeaderElection implements AutoCloseable {
     }
 
     private void campaign() {
-        ask(() -> firstRequest);
-        while (!closed.isDone()) {
-            ask(() -> client.acquireAsync(spec, UNLIMITED));
+        LockSupport.parkNanos(0); // links the call in the handler below, which a full heap would not allow
+        for (boolean isFirst = true; isFirst || !closed.isDone(); isFirst = false) {
+            try {
+                ask(isFirst);
+            } catch (Throwable e) { // of the handler itself, while the heap is full
+                Thread.interrupted();
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+        if (hasFailed) {
+            withdraw(request);
         }
     }
 
     /** Asks for the key once, waits for it and leads. An error ends neither the thread nor the election. */
-    private void ask(Supplier<CompletableFuture<Lease>> request) {
+    private void ask(boolean isFirst) {
         try {
-            CompletableFuture<Lease> asked = request.get();
+            if (hasFailed) {
+                withdraw(request); // it may still wait, or have a lease that nobody uses
+            }
+            hasFailed = true;
+            if (!isFirst) {
+                request = client.acquireAsync(spec, UNLIMITED);
+            }
+            CompletableFuture<Lease> asked = request;
             CompletableFuture.anyOf(asked.handle((lease, error) -> true), closed)
                     .join();
             if (closed.isDone()) {
@@ -143,6 +160,7 @@ public final class LeaderElection implements AutoCloseable {
             } else {
                 lead(asked.join());
             }
+            hasFailed = false;
         } catch (CompletionException e) {
             failed(e.getCause() == null ? e : e.getCause());
         } catch (RuntimeException | Error e) {
@@ -172,7 +190,7 @@ public final class LeaderElection implements AutoCloseable {
 
     private void pause() {
         try {
-            closed.get(PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+            closed.get(PAUSE_NANOS, TimeUnit.NANOSECONDS);
         } catch (TimeoutException | InterruptedException | ExecutionException e) {
             LOG.trace("the pause is over; an interrupt that the listener's code has left shortens it", e);
         }

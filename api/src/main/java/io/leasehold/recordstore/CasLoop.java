@@ -108,6 +108,11 @@ abstract class CasLoop<R> {
                 : store.compareAndSet(key, before.version(), next, timeout);
     }
 
+    /** Sends one read. */
+    Optional<Stored> fetch(String anyKey, Duration timeout) throws Exception {
+        return store.read(anyKey, timeout);
+    }
+
     /** The write of a decision was applied. */
     void applied(LeaseRecord before, LeaseRecord next, long sentNanos) {}
 
@@ -186,7 +191,7 @@ abstract class CasLoop<R> {
     final Optional<Stored> read(String anyKey) throws InterruptedException {
         Duration left = timeLeft();
         try {
-            return protocol.harmless.send(left, timeout -> store.read(anyKey, timeout));
+            return protocol.harmless.send(left, timeout -> fetch(anyKey, timeout));
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {

@@ -46,16 +46,12 @@ final class HarmlessRequests {
     }
 
     private <A> A repeat(Exception failure, Deadline deadline, Request<A> request) throws Exception {
-        Backoff backoff = Backoff.ofRequest();
-        Exception last = failure;
-        while (mayPass(last) && mayRepeat.test(last) && backoff.sleepWithin(deadline)) {
-            try {
-                return request.within(deadline.left());
-            } catch (Exception e) {
-                last = e;
-            }
-        }
-        throw last;
+        return Backoff.ofRequest()
+                .retry(
+                        failure,
+                        deadline,
+                        error -> mayPass(error) && mayRepeat.test(error),
+                        () -> request.within(deadline.left()));
     }
 
     /** While the store is down, the client paces the calls itself, and a caller that only tries gets its answer at once. */

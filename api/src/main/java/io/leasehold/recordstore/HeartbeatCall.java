@@ -83,6 +83,11 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
     }
 
     @Override
+    Optional<RecordStore.Stored> fetch(String anyKey, Duration timeout) throws Exception {
+        return store.readForHeartbeat(anyKey, timeout);
+    }
+
+    @Override
     boolean isOfHolder(LeaseRecord record) {
         return true;
     }

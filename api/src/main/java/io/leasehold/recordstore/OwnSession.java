@@ -265,7 +265,7 @@ final class OwnSession implements SharedHeartbeat {
                 write = known.flatMap(expected -> next(expected, sent));
             }
             if (known.isEmpty()) {
-                learn(store.read(key, deadline.required(what)), confirmed);
+                learn(store.readForHeartbeat(key, deadline.required(what)), confirmed);
                 continue;
             }
             if (write.isEmpty()) {

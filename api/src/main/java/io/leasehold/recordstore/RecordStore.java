@@ -248,6 +248,16 @@ public interface RecordStore extends AutoCloseable {
     Optional<Stored> read(String key, Duration timeout) throws Exception;
 
     /**
+     * Reads for a heartbeat, which does so after a write that was refused or not answered. A store that keeps connections for heartbeats sends this
+     * read the way of a {@linkplain Write#isHeartbeat heartbeat's write}. The default calls {@link #read}.
+     *
+     * @throws Exception see {@link #read}
+     */
+    default Optional<Stored> readForHeartbeat(String key, Duration timeout) throws Exception {
+        return read(key, timeout);
+    }
+
+    /**
      * Writes the record if the key still has the expected version. The write is durable when the call returns.
      *
      * @param expected the version that was read before; {@link Version#ABSENT} for a key that was never written

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -51,6 +52,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     private final StoreAdmin admin;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Set<Capability> declared;
+    private final OptionalInt maxConcurrentRequests;
     private volatile ProviderTraits traits;
 
     private RecordStoreProvider(Builder settings, ProviderTraits traits) {
@@ -59,6 +61,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         this.protocol = new Protocol(settings, () -> keeps(Capability.FORGETS_KEYS));
         this.admin = new StoreAdmin(protocol, this::requireOpen, () -> keeps(Capability.FORGETS_KEYS));
         this.declared = traits.capabilities();
+        this.maxConcurrentRequests = settings.maxConcurrentRequests;
         this.traits = traits;
     }
 
@@ -146,6 +149,11 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     @Override
     public ProviderTraits traits() {
         return traits;
+    }
+
+    @Override
+    public OptionalInt maxConcurrentRequests() {
+        return maxConcurrentRequests;
     }
 
     /**
@@ -256,6 +264,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         int rememberedLeases = REMEMBERED_LEASES;
         int rememberedKeys = REMEMBERED_KEYS;
         double checksPerSecond = Double.POSITIVE_INFINITY;
+        OptionalInt maxConcurrentRequests = OptionalInt.empty();
         boolean createsFirst;
         boolean hasOneServer;
         String incarnation = "";

@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -68,6 +69,7 @@ public final class StoreFeatures {
         provider.traits = traits();
         provider.checksPerSecond = values.checksPerSecond;
         provider.createsFirst = values.createsFirst;
+        provider.maxConcurrentRequests = values.maxConcurrentRequests;
         provider.incarnation = values.serverEpoch;
         provider.hasOneServer = values.hasOneServer;
         provider.mayRepeat = values.mayRepeat;
@@ -87,6 +89,7 @@ public final class StoreFeatures {
         private Duration pollInterval = Duration.ofSeconds(1);
         private Optional<Waiting> waiting = Optional.empty();
         private double checksPerSecond = Double.POSITIVE_INFINITY;
+        private OptionalInt maxConcurrentRequests = OptionalInt.empty();
         private boolean createsFirst;
         private boolean hasOneServer;
         private String serverEpoch = "";
@@ -104,6 +107,7 @@ public final class StoreFeatures {
             waiting = other.waiting;
             checksPerSecond = other.checksPerSecond;
             createsFirst = other.createsFirst;
+            maxConcurrentRequests = other.maxConcurrentRequests;
             hasOneServer = other.hasOneServer;
             serverEpoch = other.serverEpoch;
             mayRepeat = other.mayRepeat;
@@ -198,6 +202,22 @@ public final class StoreFeatures {
          */
         public Builder serverEpoch(String serverEpoch) {
             this.serverEpoch = serverEpoch;
+            return this;
+        }
+
+        /**
+         * Says how many requests the store takes at once, for example the size of its connection pool. The client then queues its calls itself, and
+         * keeps a quarter of that number free for heartbeats. If not set, the client sends every call at once. A {@link RecordStore#readAll} counts as
+         * one request, so leave room in the pool if it sends several.
+         *
+         * @throws IllegalArgumentException if it is below 2
+         */
+        public Builder maxConcurrentRequests(int requests) {
+            if (requests < 2) {
+                throw new IllegalArgumentException("maxConcurrentRequests is " + requests
+                        + "; the minimum is 2, so that one is left for heartbeats");
+            }
+            this.maxConcurrentRequests = OptionalInt.of(requests);
             return this;
         }
 

@@ -1,9 +1,12 @@
 package io.leasehold.spi;
 
 import io.leasehold.Durations;
+import io.leasehold.internal.Internal;
 import java.time.Duration;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * The pauses between the tries of something that fails. Each is twice as long as the one before, up to a limit. Not thread-safe.
@@ -76,6 +79,26 @@ public final class Backoff {
         Duration pause = Durations.min(next, most);
         next = Durations.min(next.multipliedBy(2), most);
         return hasJitter ? pause.minusNanos(ThreadLocalRandom.current().nextLong(pause.toNanos() / 2 + 1)) : pause;
+    }
+
+    /**
+     * Sends a request again after a failure, with pauses, until it succeeds, fails for good, or has no time left. Then it throws the last error.
+     *
+     * @param failure of the first try
+     * @param mayRepeat whether an error may pass, and the request may be sent again after it
+     */
+    @Internal
+    public <A> A retry(Exception failure, Deadline deadline, Predicate<Exception> mayRepeat, Callable<A> request)
+            throws Exception {
+        Exception last = failure;
+        while (mayRepeat.test(last) && sleepWithin(deadline)) {
+            try {
+                return request.call();
+            } catch (Exception e) {
+                last = e;
+            }
+        }
+        throw last;
     }
 
     /** Begins with the first pause again, after a success. */

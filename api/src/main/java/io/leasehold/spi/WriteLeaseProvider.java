@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A back end that can grant, extend and end leases. {@link LeaseRules} says what each verb does to a record. The TCK
@@ -77,6 +78,16 @@ public interface WriteLeaseProvider extends LeaseProvider {
      * @throws LeaseOutcomeUnknownException if the release may have been made
      */
     ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException;
+
+    /**
+     * Tells how many requests the provider can have under way at once, for example the size of its connection pool. A client then lets its acquires,
+     * releases and reads use three quarters of them, and leaves the rest to heartbeats. It asks once, when it connects. Does not block.
+     *
+     * @return empty, which is the default, if the client is to send every call at once
+     */
+    default OptionalInt maxConcurrentRequests() {
+        return OptionalInt.empty();
+    }
 
     /** Tells whether {@link #releaseAndJoin} works. The default is false. Does not block. */
     default boolean canReleaseAndJoin() {

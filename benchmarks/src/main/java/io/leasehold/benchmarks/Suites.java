@@ -3,6 +3,7 @@ package io.leasehold.benchmarks;
 import static java.util.Map.entry;
 import static java.util.Objects.requireNonNull;
 
+import io.leasehold.Durations;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -64,7 +65,8 @@ final class Suites {
             new Suite("raft", 120, run -> raftLeader(run, 1)),
             new Suite("raft-3", 150, run -> raftLeader(run, 3)),
             new Suite("raft-client", 420, Suites::raftClient),
-            new Suite("records", 300, Suites::records));
+            new Suite("records", 300, Suites::records),
+            new Suite("flood", 480, Suites::flood));
 
     static final List<Suite> ALL =
             Stream.concat(PLAIN.stream(), ON_REQUEST.stream()).toList();
@@ -124,6 +126,20 @@ final class Suites {
     private static void locks(SuiteRun run, String name) throws Exception {
         try (Server server = start(run, name)) {
             run.measureLocksInChildJvm(server.uri());
+        }
+    }
+
+    private static void flood(SuiteRun run) throws Exception {
+        run.describe(Map.of(
+                "workload",
+                "each thread holds a new key for " + Durations.text(FloodBenchmarks.HOLD)
+                        + "; one server of each store, with round trips of "
+                        + Durations.text(FloodBenchmarks.ROUND_TRIP)));
+        for (String store :
+                List.of("redis", "postgresql", "etcd", "zookeeper", "mongodb", "dynamodb", "s3", "kubernetes")) {
+            try (Server server = requireNonNull(SERVERS.get(store)).call()) {
+                run.measure(store, () -> FloodBenchmarks.measure(run.sampler(), store, server));
+            }
         }
     }
 

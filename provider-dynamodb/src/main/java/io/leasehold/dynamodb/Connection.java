@@ -2,8 +2,10 @@ package io.leasehold.dynamodb;
 
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
+import io.leasehold.recordstore.spi.ReconnectingClient;
 import io.leasehold.recordstore.spi.Retries;
 import io.leasehold.spi.DaemonThreads;
+import io.leasehold.spi.Deadline;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,11 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -64,12 +62,14 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemResponse;
  * Sends every request of the provider within a timeout, and for a caller who can be interrupted. It repeats a write only if the service has
  * surely not applied it. The enhanced client has no settings for this, so the store builds it on the client that {@link #within} returns.
  *
- * @param client a {@link DynamoDbClient} or a {@link DynamoDbAsyncClient}
- * @param threads where a blocking client sends its requests
+ * @param isOwn whether the provider has made the clients
  * @param plugins added to each request
  */
-record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, LeaseClock clock, Runnable onClose)
+record Connection(
+        ReconnectingClient<Sdk> clients, boolean isOwn, List<SdkPlugin> plugins, LeaseClock clock, Runnable onClose)
         implements AutoCloseable {
+
+    private static final String THREAD = "leasehold-dynamodb-request";
 
     private static final SdkPlugin NO_RETRIES =
             client -> client.overrideConfiguration(override -> override.retryStrategy(AwsRetryStrategy.doNotRetry()));
@@ -77,8 +77,8 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
     /** The SDK counts in milliseconds, and zero means no limit. */
     private static final Duration SHORTEST = Duration.ofMillis(1);
 
-    /** More than {@link DynamoDbRecordStore#BATCH_THREADS}, so that an acquire finds a connection while all heartbeats are slow. */
-    private static final int CONNECTIONS = 100;
+    /** More than the client's calls and the reads of a list use together, so that a heartbeat finds one. */
+    private static final int CONNECTIONS = 128;
 
     /** For one address. Then the next one is tried, and all of them again while the call has time. */
     private static final Duration CONNECT = Duration.ofSeconds(2);
@@ -86,7 +86,14 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
     private static final Duration NEVER_BEFORE_THE_CALL = Duration.ofHours(1);
 
     /**
-     * Opens the provider's own client: the SDK's blocking one, which sends a request on the caller's thread. Sends nothing yet. What is
+     * A client of the SDK.
+     *
+     * @param client a {@link DynamoDbClient} or a {@link DynamoDbAsyncClient}
+     */
+    record Sdk(SdkClient client, Runnable onClose) {}
+
+    /**
+     * Opens the provider's own client, which is the SDK's blocking one. Sends nothing yet. What is
      * empty is found by the SDK's own chains.
      *
      * @throws IllegalArgumentException if the endpoint is malformed or no region is known
@@ -103,8 +110,25 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
         if (!endpoint.isEmpty()) {
             builder.endpointOverride(URI.create(endpoint));
         }
-        builder.credentialsProvider(
-                credentials.map(Connection::neverClosed).orElseGet(Connection::credentialsOfTheChain));
+        AwsCredentialsProvider login =
+                credentials.map(Connection::neverClosed).orElseGet(Connection::credentialsOfTheChain);
+        builder.credentialsProvider(neverClosed(login));
+        return new Connection(
+                new ReconnectingClient<>(
+                        THREAD,
+                        () -> withNewConnections(builder),
+                        sdk -> sdk.onClose().run()),
+                true,
+                List.of(),
+                clock,
+                () -> {
+                    if (login instanceof DefaultCredentialsProvider ours) {
+                        ours.close();
+                    }
+                });
+    }
+
+    private static Sdk withNewConnections(DynamoDbClientBuilder builder) {
         SdkHttpClient http = new InterruptibleHttp(Apache5HttpClient.builder()
                 .maxConnections(CONNECTIONS)
                 .dnsResolver(new InterruptibleDns(SystemDefaultDnsResolver.INSTANCE))
@@ -113,7 +137,7 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
                 .connectionAcquisitionTimeout(NEVER_BEFORE_THE_CALL)
                 .build());
         DynamoDbClient client = builder.httpClient(http).build();
-        return new Connection(client, Runnable::run, List.of(), clock, () -> {
+        return new Sdk(client, () -> {
             client.close();
             http.close();
         });
@@ -141,15 +165,26 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
         }
     }
 
-    /** Uses an application's blocking client. An interrupt may not end its requests, so they run on threads of the provider. */
-    static Connection borrowed(DynamoDbClient client, LeaseClock clock) {
-        ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("leasehold-dynamodb-request"));
-        return new Connection(client, threads, List.of(NO_RETRIES), clock, threads::shutdown);
+    /** Uses an application's client, blocking or asynchronous. */
+    static Connection borrowed(SdkClient client, LeaseClock clock) {
+        return new Connection(
+                new ReconnectingClient<>(THREAD, () -> new Sdk(client, () -> {}), sdk -> {}),
+                false,
+                List.of(NO_RETRIES),
+                clock,
+                () -> {});
     }
 
-    /** Uses an application's asynchronous client. */
-    static Connection borrowed(DynamoDbAsyncClient client, LeaseClock clock) {
-        return new Connection(client, Runnable::run, List.of(NO_RETRIES), clock, () -> {});
+    /** The application's client has 50 connections by default. */
+    int maxConcurrentRequests() {
+        return isOwn ? 64 : 32;
+    }
+
+    /** From now on, a client of our own is replaced if its connections go silent. */
+    void probeWith(GetItemRequest read) {
+        if (isOwn) {
+            clients.probeWith((sdk, timeout) -> ((DynamoDbClient) sdk.client()).getItem(read));
+        }
     }
 
     /**
@@ -157,31 +192,31 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
      * request fails and the thread stays interrupted.
      */
     DynamoDbClient within(Duration timeout) {
-        return new LimitedClient(timeout);
+        return within(timeout, false);
     }
 
-    /** Returns this connection with a thread for each request. The first one fetches the credentials, which no timeout of the SDK ends. */
-    Connection forOpening() {
-        return new Connection(
-                client, request -> DaemonThreads.start("leasehold-dynamodb-open", request), plugins, clock, () -> {});
+    DynamoDbClient within(Duration timeout, boolean isHeartbeat) {
+        return new LimitedClient(new Deadline(timeout, clock), isHeartbeat);
     }
 
     @Override
     public void close() {
+        clients.close();
         onClose.run();
     }
 
     /** Only the requests that the enhanced client and the check of the table need. */
     private final class LimitedClient implements DynamoDbClient {
-        private final Duration timeout;
-        private final long start = clock.nanoTime();
+        private final Deadline deadline;
+        private final boolean isHeartbeat;
 
-        private LimitedClient(Duration timeout) {
-            this.timeout = timeout;
+        private LimitedClient(Deadline deadline, boolean isHeartbeat) {
+            this.deadline = deadline;
+            this.isHeartbeat = isHeartbeat;
         }
 
         private Duration left() {
-            return Durations.max(SHORTEST, timeout.minusNanos(clock.nanoTime() - start));
+            return Durations.max(SHORTEST, deadline.left());
         }
 
         /** Sends a request, and again after each error that allows it. */
@@ -207,24 +242,31 @@ record Connection(SdkClient client, Executor threads, List<SdkPlugin> plugins, L
                 BiFunction<DynamoDbClient, Q, A> blocking,
                 BiFunction<DynamoDbAsyncClient, Q, CompletableFuture<A>> asynchronous)
                 throws InterruptedException {
-            CompletableFuture<A> answer = client instanceof DynamoDbAsyncClient async
-                    ? asynchronous.apply(async, request)
-                    : CompletableFuture.supplyAsync(() -> blocking.apply((DynamoDbClient) client, request), threads);
             try {
-                return answer.get(left.toNanos(), TimeUnit.NANOSECONDS);
+                return clients.start(
+                                left,
+                                (sdk, limit) -> sdk.client() instanceof DynamoDbAsyncClient async
+                                        ? asynchronous.apply(async, request).get()
+                                        : blocking.apply((DynamoDbClient) sdk.client(), request))
+                        .await(isHeartbeat);
             } catch (TimeoutException e) {
                 throw ApiCallTimeoutException.create("no answer within " + Durations.text(left), e);
             } catch (ExecutionException e) {
                 throw e.getCause() instanceof RuntimeException known
                         ? known
                         : SdkClientException.create("the request failed: " + e.getCause(), e.getCause());
+            } catch (InterruptedException | RuntimeException e) {
+                throw e;
+            } catch (Exception e) {
+                throw SdkClientException.create("the request failed: " + e, e);
             }
         }
 
+        /** The provider repeats a read after all other passing errors. It cannot see this one, which may quote the signature. */
         @Override
         public GetItemResponse getItem(GetItemRequest request) {
             return repeat(
-                    DynamoDbErrors::isPassing,
+                    DynamoDbErrors::isClockSkew,
                     left -> send(
                             request.copy(copy -> copy.overrideConfiguration(limit(left))),
                             left,

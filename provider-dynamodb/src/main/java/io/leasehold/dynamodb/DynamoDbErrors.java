@@ -113,6 +113,11 @@ final class DynamoDbErrors {
         return isTurnedAway(error) || isServerError(error) || isBrokenConnection(error);
     }
 
+    /** The SDK has corrected its time for the next request. */
+    static boolean isClockSkew(RuntimeException error) {
+        return error instanceof AwsServiceException answer && answer.isClockSkewException();
+    }
+
     static boolean isServerError(RuntimeException error) {
         return error instanceof AwsServiceException answer && PASSING_STATUSES.contains(answer.statusCode());
     }

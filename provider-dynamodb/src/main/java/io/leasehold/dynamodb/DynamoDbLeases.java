@@ -1,6 +1,7 @@
 package io.leasehold.dynamodb;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
@@ -12,6 +13,7 @@ import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -19,6 +21,8 @@ import software.amazon.awssdk.enhanced.dynamodb.DynamoDbEnhancedAsyncClient;
 import software.amazon.awssdk.enhanced.dynamodb.DynamoDbEnhancedClient;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
+import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
 
 /**
  * Sets up a provider over a DynamoDB table in code, where the URI {@code dynamodb:table} does not do: with an existing client of the
@@ -181,6 +185,10 @@ public final class DynamoDbLeases implements ProviderBuilder {
             if (!safe.unknown().isEmpty()) {
                 context.withdrawn(Capability.SURVIVES_FAILOVER, safe.unknown());
             }
+            connection.probeWith(GetItemRequest.builder()
+                    .tableName(table)
+                    .key(Map.of(keyAttribute, AttributeValue.fromS(namespace + "/" + LeaseAdmin.CLEANUP)))
+                    .build());
             return new DynamoDbRecordStore(
                     connection,
                     address,

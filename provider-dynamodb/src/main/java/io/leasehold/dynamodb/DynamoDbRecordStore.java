@@ -106,13 +106,19 @@ final class DynamoDbRecordStore implements RecordStore {
 
     @Override
     public StoreFeatures features(StoreFeatures declared) {
-        return features.apply(declared.toBuilder()).build();
+        return features.apply(declared.toBuilder())
+                .maxConcurrentRequests(connection.maxConcurrentRequests())
+                .build();
     }
 
     /** Returns the table for one call, whose requests end within the timeout. */
     private DynamoDbTable<EnhancedDocument> table(Duration timeout) {
+        return table(timeout, false);
+    }
+
+    private DynamoDbTable<EnhancedDocument> table(Duration timeout, boolean isHeartbeat) {
         return DynamoDbEnhancedClient.builder()
-                .dynamoDbClient(connection.within(timeout))
+                .dynamoDbClient(connection.within(timeout, isHeartbeat))
                 .extensions()
                 .build()
                 .table(address.table(), schema);
@@ -153,7 +159,7 @@ final class DynamoDbRecordStore implements RecordStore {
                 .putString(RECORD, new String(RecordCodec.encode(record), StandardCharsets.UTF_8));
         replica.flatMap(own -> own.originOf(record)).ifPresent(origin -> item.putString(Replica.ORIGIN, origin));
         try {
-            table(timeout)
+            table(timeout, new Write(key, expected, record).isHeartbeat())
                     .updateItem(UpdateItemEnhancedRequest.builder(EnhancedDocument.class)
                             .item(item.build())
                             .conditionExpression(has(expected))

@@ -49,7 +49,7 @@ final class TableCheck {
      * @param key the name of the partition key
      */
     TableCheck(Connection connection, String table, String key, Duration timeout) {
-        this.connection = connection.forOpening();
+        this.connection = connection;
         this.table = table;
         this.key = key;
         this.deadline = new Deadline(timeout, LeaseClock.system());

@@ -1,5 +1,6 @@
 package io.leasehold.dynamodb;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.ProviderContext;
@@ -67,6 +68,12 @@ final class DynamoDbFixture implements ServerProcessFixture {
     @Override
     public FaultProxy proxy() {
         return proxy;
+    }
+
+    @Override
+    public AutoCloseable blockKey(String key) {
+        proxy.silenceAt(request -> new String(request, UTF_8).contains("blocked"));
+        return proxy::heal;
     }
 
     @Override

@@ -34,6 +34,8 @@ final class EtcdErrors {
     private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
     private static final String TOO_MANY_OPERATIONS = "etcdserver: too many operations in txn request";
     private static final String INVALID_TOKEN = "etcdserver: invalid auth token";
+    private static final String AUTHENTICATION_OFF = "etcdserver: authentication is not enabled";
+    private static final String NO_USER = "etcdserver: user name is empty";
     private static final String OLD_TOKEN = "etcdserver: revision of auth store is old";
 
     /** A member refuses a Txn with this only before it proposes it, and only if the call asks for a leader. */
@@ -60,8 +62,8 @@ final class EtcdErrors {
             INVALID_TOKEN,
             OLD_TOKEN,
             "etcdserver: authentication failed, invalid user ID or password",
-            "etcdserver: authentication is not enabled",
-            "etcdserver: user name is empty",
+            AUTHENTICATION_OFF,
+            NO_USER,
             "etcdserver: user name not found",
             "etcdserver: corrupt cluster",
             "etcdserver: rpc not supported for learner");
@@ -157,6 +159,17 @@ final class EtcdErrors {
         return hasStatus(
                 failure,
                 status -> text(status).equals(INVALID_TOKEN) || text(status).equals(OLD_TOKEN));
+    }
+
+    static boolean isAuthenticationOff(Throwable failure) {
+        return hasStatus(failure, status -> text(status).equals(AUTHENTICATION_OFF));
+    }
+
+    /** What a failure means for a client that has a password, but has shown no token. A refusal says that authentication is on now. */
+    static Throwable withoutToken(Throwable failure) {
+        return isForbidden(failure) || hasStatus(failure, status -> text(status).equals(NO_USER))
+                ? Status.UNAUTHENTICATED.withDescription(INVALID_TOKEN).asRuntimeException()
+                : failure;
     }
 
     /** The user may not do this. */

@@ -44,6 +44,7 @@ public final class EtcdProviderFactory extends RecordStoreFactory {
                     Capability.SURVIVES_FAILOVER,
                     Capability.PUSH_WATCH,
                     Capability.FORGETS_KEYS)
+            .maxConcurrentRequests(512)
             .repeatAfter(
                     LeaseOutcomeUnknownException.class::isInstance) // the connection repeats all else, at other members
             .build();

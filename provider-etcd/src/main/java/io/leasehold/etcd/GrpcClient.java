@@ -7,6 +7,7 @@ import io.etcd.jetcd.Txn;
 import io.etcd.jetcd.Watch.Listener;
 import io.etcd.jetcd.api.AuthGrpc;
 import io.etcd.jetcd.api.AuthenticateRequest;
+import io.etcd.jetcd.api.AuthenticateResponse;
 import io.etcd.jetcd.api.ClusterGrpc;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.MaintenanceGrpc;
@@ -24,13 +25,13 @@ import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.op.TxnImpl;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.support.Requests;
-import io.grpc.CallCredentials;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.NameResolverRegistry;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
@@ -41,11 +42,10 @@ import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The provider's own connection to one member. It sends jetcd's messages over plain gRPC, and repeats nothing.
@@ -55,16 +55,17 @@ import org.jspecify.annotations.Nullable;
 final class GrpcClient implements EtcdClient {
 
     private static final int LONGEST_CONNECT_MILLIS = 5_000;
-    private static final String BALANCER = "round_robin";
+    private static final String BALANCER = "pick_first";
+
+    /** Tries all addresses of a name. The order is random, so that a new connection can avoid a member that is cut from its peers. */
+    private static final Map<String, ?> ANY_ADDRESS =
+            Map.of("loadBalancingConfig", List.of(Map.of(BALANCER, Map.of("shuffleAddressList", true))));
+
     private static final String CLOSED = "the watch is closed";
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     private final Options options;
     private final ManagedChannel channel;
-    private final CallOptions calls;
-
-    /** Null until the first request, and after etcd has refused it. */
-    private volatile @Nullable String token;
+    private final Optional<Token> token;
 
     /** What all connections of a provider have in common. */
     record Options(Optional<SslContext> tls, Optional<Login> login, List<ClientInterceptor> interceptors) {
@@ -90,17 +91,31 @@ final class GrpcClient implements EtcdClient {
         requireServices();
         this.options = options;
         this.channel = channel(target);
-        this.calls = options.login()
-                .map(login -> CallOptions.DEFAULT.withCallCredentials(new TokenOf(login)))
-                .orElse(CallOptions.DEFAULT);
+        this.token = options.login().map(login -> new Token(() -> logIn(login)));
+    }
+
+    private CompletableFuture<String> logIn(Login login) {
+        AuthenticateRequest request = AuthenticateRequest.newBuilder()
+                .setName(login.user())
+                .setPassword(login.password())
+                .build();
+        return send(channel, AuthGrpc.getAuthenticateMethod(), request, Optional.empty())
+                .thenApply(AuthenticateResponse::getToken);
+    }
+
+    private Optional<Token.Use> credentials() {
+        return token.map(own -> own.new Use());
+    }
+
+    private static CallOptions with(Optional<Token.Use> credentials) {
+        return credentials.map(CallOptions.DEFAULT::withCallCredentials).orElse(CallOptions.DEFAULT);
     }
 
     /** Three jars have a service file of the same name. Without all of them, gRPC would report a server that cannot be reached. */
     private static void requireServices() {
         LoadBalancerRegistry balancers = LoadBalancerRegistry.getDefaultRegistry();
-        if (NameResolverRegistry.getDefaultRegistry().getProviderForScheme("ip") == null
-                || balancers.getProvider(BALANCER) == null
-                || balancers.getProvider("pick_first") == null) {
+        if (NameResolverRegistry.getDefaultRegistry().getProviderForScheme("dns") == null
+                || balancers.getProvider(BALANCER) == null) {
             throw new IllegalArgumentException("gRPC does not find its name resolvers or load balancers; a shaded jar"
                     + " has to merge META-INF/services, in Maven with the ServicesResourceTransformer"
                     + " (docs/operate/class-paths.md)");
@@ -108,12 +123,14 @@ final class GrpcClient implements EtcdClient {
     }
 
     private ManagedChannel channel(String target) {
-        NettyChannelBuilder builder = NettyChannelBuilder.forTarget(target)
+        NettyChannelBuilder builder = NettyChannelBuilder.forTarget(target.replaceFirst("^ip:", "dns:"))
+                .proxyDetector(address -> null) // a proxy of the JVM is for the web
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, LONGEST_CONNECT_MILLIS)
                 .keepAliveTime(10, TimeUnit.SECONDS)
                 .keepAliveTimeout(2, TimeUnit.MINUTES) // it ends all calls, also a heartbeat whose answer is only late
                 .keepAliveWithoutCalls(false) // etcd closes a connection that pings without a call
-                .defaultLoadBalancingPolicy(BALANCER)
+                .disableServiceConfigLookUp()
+                .defaultServiceConfig(ANY_ADDRESS)
                 .intercept(options.interceptors());
         options.tls().ifPresentOrElse(builder::sslContext, builder::usePlaintext);
         return builder.build();
@@ -121,35 +138,39 @@ final class GrpcClient implements EtcdClient {
 
     @Override
     public CompletableFuture<GetResponse> get(ByteSequence key, GetOption option) {
-        return send(
-                        channel.newCall(KVGrpc.getRangeMethod(), calls),
-                        Requests.mapRangeRequest(key, option, ByteSequence.EMPTY))
+        return send(channel, KVGrpc.getRangeMethod(), Requests.mapRangeRequest(key, option, ByteSequence.EMPTY))
                 .thenApply(answer -> new GetResponse(answer, ByteSequence.EMPTY));
     }
 
     @Override
     public Txn txn() {
         return TxnImpl.newTxn(
-                request -> send(channel.newCall(KVGrpc.getTxnMethod(), calls), request)
+                request -> send(channel, KVGrpc.getTxnMethod(), request)
                         .thenApply(answer -> new TxnResponse(answer, ByteSequence.EMPTY)),
                 ByteSequence.EMPTY);
     }
 
     @Override
     public CompletableFuture<MemberListResponse> members() {
-        return send(channel.newCall(ClusterGrpc.getMemberListMethod(), calls), MemberListRequest.getDefaultInstance())
+        return send(channel, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
                 .thenApply(MemberListResponse::new);
     }
 
     @Override
     public CompletableFuture<StatusResponse> status(String target) {
         ManagedChannel member = channel(target);
-        return send(member.newCall(MaintenanceGrpc.getStatusMethod(), calls), StatusRequest.getDefaultInstance())
+        return send(member, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
                 .whenComplete((answer, failure) -> member.shutdown())
                 .thenApply(StatusResponse::new);
     }
 
-    private <Q, A> CompletableFuture<A> send(ClientCall<Q, A> call, Q request) {
+    private <Q, A> CompletableFuture<A> send(ManagedChannel to, MethodDescriptor<Q, A> method, Q request) {
+        return send(to, method, request, credentials());
+    }
+
+    private static <Q, A> CompletableFuture<A> send(
+            ManagedChannel to, MethodDescriptor<Q, A> method, Q request, Optional<Token.Use> credentials) {
+        ClientCall<Q, A> call = to.newCall(method, with(credentials));
         CompletableFuture<A> answer = new CompletableFuture<>();
         ClientCalls.asyncUnaryCall(call, request, new StreamObserver<>() {
             @Override
@@ -159,10 +180,8 @@ final class GrpcClient implements EtcdClient {
 
             @Override
             public void onError(Throwable failure) {
-                if (EtcdErrors.isAboutToken(failure)) {
-                    token = null; // before the caller learns of it, and sends the request again
-                }
-                answer.completeExceptionally(failure);
+                answer.completeExceptionally(
+                        credentials.map(use -> use.failed(failure)).orElse(failure));
             }
 
             @Override
@@ -177,10 +196,11 @@ final class GrpcClient implements EtcdClient {
 
     @Override
     public Watch watch(ByteSequence key, long revision, Listener listener) {
-        ClientCall<WatchRequest, WatchResponse> call = channel.newCall(WatchGrpc.getWatchMethod(), calls);
+        Optional<Token.Use> credentials = credentials();
+        ClientCall<WatchRequest, WatchResponse> call = channel.newCall(WatchGrpc.getWatchMethod(), with(credentials));
         Metadata headers = new Metadata();
         headers.put(Constants.REQUIRE_LEADER_KEY, Constants.REQUIRE_LEADER_VALUE);
-        call.start(new WatchStream(listener), headers);
+        call.start(new WatchStream(listener, credentials), headers);
         call.request(Integer.MAX_VALUE);
         call.sendMessage(WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
@@ -191,10 +211,13 @@ final class GrpcClient implements EtcdClient {
     }
 
     /** Passes on what etcd sends for a watch. After an error, the listener closes the watch. */
-    private final class WatchStream extends ClientCall.Listener<WatchResponse> {
+    private static final class WatchStream extends ClientCall.Listener<WatchResponse> {
         private final Listener listener;
 
-        WatchStream(Listener listener) {
+        private final Optional<Token.Use> credentials;
+
+        WatchStream(Listener listener, Optional<Token.Use> credentials) {
+            this.credentials = credentials;
             this.listener = listener;
         }
 
@@ -205,7 +228,8 @@ final class GrpcClient implements EtcdClient {
             } else if (response.getCompactRevision() != 0) {
                 listener.onError(EtcdExceptionFactory.newCompactedException(response.getCompactRevision()));
             } else {
-                token = null; // a stream with an expired token is refused as one without the right
+                // a stream with an expired token is refused as one without the right
+                credentials.ifPresent(Token.Use::refused);
                 listener.onError(Status.CANCELLED
                         .withDescription(response.getCancelReason())
                         .asRuntimeException());
@@ -219,43 +243,6 @@ final class GrpcClient implements EtcdClient {
             } else if (status.getCode() != Status.Code.CANCELLED || !CLOSED.equals(status.getDescription())) {
                 listener.onError(status.asRuntimeException());
             }
-        }
-    }
-
-    /** Shows the token with each call, and asks etcd for one if there is none. */
-    private final class TokenOf extends CallCredentials {
-        private final AuthenticateRequest request;
-
-        TokenOf(Login login) {
-            this.request = AuthenticateRequest.newBuilder()
-                    .setName(login.user())
-                    .setPassword(login.password())
-                    .build();
-        }
-
-        @Override
-        public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
-            String known = token;
-            if (known != null) {
-                applier.apply(header(known));
-                return;
-            }
-            CompletableFuture<?> unused = send(
-                            channel.newCall(AuthGrpc.getAuthenticateMethod(), CallOptions.DEFAULT), request)
-                    .whenComplete((answer, failure) -> {
-                        if (failure == null) {
-                            token = answer.getToken();
-                            applier.apply(header(answer.getToken()));
-                        } else {
-                            applier.fail(Status.UNAUTHENTICATED.withCause(failure));
-                        }
-                    });
-        }
-
-        private static Metadata header(String token) {
-            Metadata header = new Metadata();
-            header.put(TOKEN, token);
-            return header;
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,7 @@ final class ConnectionSupply implements AutoCloseable {
     private final LeaseScheduler trimmer; // not the client's: closing a connection may block
     private final Deque<Idle> idle = new ArrayDeque<>();
     private final Deque<CompletableFuture<Idle>> waiting = new ArrayDeque<>();
+    private final Deque<CompletableFuture<Idle>> waitingHeartbeats = new ArrayDeque<>();
 
     /** Until when each key may need heartbeats. */
     private final Map<String, Long> heldUntil = new HashMap<>();
@@ -80,25 +82,26 @@ final class ConnectionSupply implements AutoCloseable {
         this.isPool = isPool;
         this.most = most;
         this.clock = clock;
-        this.openers = new ParallelRequests(most, "leasehold-jdbc-connect", clock);
+        this.openers = new ParallelRequests(2 * most, "leasehold-jdbc-connect", clock);
         this.trimmer = clock.newScheduler("leasehold-jdbc-trim");
         this.probedNanos = clock.nanoTime();
     }
 
     /** Waits for a connection, which the caller passes to {@link #giveBack} or {@link #discard}. Empty after the timeout. */
-    Optional<Idle> take(Duration timeout) throws SQLException, InterruptedException {
+    Optional<Idle> take(Duration timeout, boolean isForHeartbeat) throws SQLException, InterruptedException {
         CompletableFuture<Idle> next = new CompletableFuture<>();
         synchronized (this) {
             if (!idle.isEmpty()) {
                 return Optional.of(idle.pop());
             }
-            waiting.add(next);
+            (isForHeartbeat ? waitingHeartbeats : waiting).add(next);
         }
         try {
             return openFor(next, timeout);
         } finally {
             synchronized (this) {
                 waiting.removeIf(Future::isDone);
+                waitingHeartbeats.removeIf(Future::isDone);
             }
         }
     }
@@ -219,8 +222,10 @@ final class ConnectionSupply implements AutoCloseable {
         List<Connection> surplus;
         synchronized (this) {
             Idle free = new Idle(connection, clock.nanoTime());
-            while (!waiting.isEmpty()) {
-                if (waiting.remove().complete(free)) {
+            while (!waiting.isEmpty() || !waitingHeartbeats.isEmpty()) {
+                if ((waitingHeartbeats.isEmpty() ? waiting : waitingHeartbeats)
+                        .remove()
+                        .complete(free)) {
                     return;
                 }
             }
@@ -232,7 +237,7 @@ final class ConnectionSupply implements AutoCloseable {
 
     /** Requests take the connection that was used last, so the others grow old. */
     private List<Connection> removeSurplus() {
-        int limit = isClosed ? 0 : most;
+        int limit = isClosed ? 0 : 2 * most;
         if (isPool && !isClosed) {
             limit = !idle.isEmpty() && !heldUntil.isEmpty() && mayKeepOne() ? 1 : 0;
         }
@@ -330,6 +335,10 @@ final class ConnectionSupply implements AutoCloseable {
         return isPool && open > 0;
     }
 
+    LeaseScheduler timers() {
+        return trimmer;
+    }
+
     boolean isPool() {
         return isPool;
     }
@@ -338,7 +347,8 @@ final class ConnectionSupply implements AutoCloseable {
     public void close() {
         synchronized (this) {
             isClosed = true;
-            waiting.forEach(caller -> caller.completeExceptionally(new SQLException("the provider is closed")));
+            Stream.concat(waiting.stream(), waitingHeartbeats.stream())
+                    .forEach(caller -> caller.completeExceptionally(new SQLException("the provider is closed")));
         }
         trimmer.close();
         openers.close();

@@ -3,6 +3,7 @@ package io.leasehold.jdbc;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.jdbc.ConnectionSupply.Idle;
 import io.leasehold.recordstore.RecordStore.Answers;
@@ -13,14 +14,15 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,27 +31,35 @@ import org.slf4j.LoggerFactory;
  * Sends requests to the database on threads of its own, so that a caller can leave at its timeout or when it is interrupted. JDBC cannot do
  * that: its timeouts cover neither connecting nor a server that stands still.
  *
- * <p>A thread that nobody waits for ends by the network timeout of its connection. A connection that got no answer is never used again.
+ * <p>Heartbeats have threads of their own, and get the next free connection. A request that nobody waits for is cancelled in the server: at once if other
+ * requests are answered or need its place, and else a few seconds later. A connection that got no answer is never used again.
  */
 final class Connections implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
-    /** More requests wait for a thread. */
-    private static final int MOST = 16;
+    /** With this limit, the client's calls leave one of their threads to notifications and sweeps. */
+    static final int CONCURRENT_REQUESTS = 20;
+
+    /** For calls, and as many for heartbeats: those must keep up with a client that takes leases as fast as it can. */
+    private static final int THREADS = 16;
 
     /** So much later than the caller, the thread gives up. A late answer saves the connection, and a slow server takes long to give a new one. */
     private static final int SLACK_MILLIS = 5_000;
 
-    /** Of the heartbeats that are under way, only so many wait for longer than the slack. If they get no answer, their second tries need threads. */
-    private static final int MOST_PATIENT = MOST / 2;
+    /** The network timeout comes so much after the abort, which needs an open connection. */
+    private static final int ABORT_MILLIS = 500;
+
+    /** How often a request without a connection looks for one that is kept in vain. */
+    private static final Duration RECLAIM_AFTER = Duration.ofMillis(250);
 
     private static final Duration JUST_NOW = Duration.ofMillis(100);
 
     private final ConnectionSupply supply;
     private final LeaseClock clock;
-    private final ParallelRequests threads;
-    private final AtomicInteger heartbeats = new AtomicInteger();
+    private final ParallelRequests calls;
+    private final ParallelRequests heartbeats;
+    private final Set<Exchange> underWay = ConcurrentHashMap.newKeySet();
     private volatile Answered lastAnswer = new Answered(0, 0);
 
     private record Answered(long atNanos, long tookNanos) {}
@@ -69,8 +79,11 @@ final class Connections implements AutoCloseable {
         }
     }
 
+    /** Serves a heartbeat, and so waits behind no other request. */
+    interface OfHeartbeat<T> extends Request<T> {}
+
     /** May have an unknown outcome without harm. On a slow server, its time does not suffice for a ping before it. */
-    interface Heartbeat<T> extends Request<T> {
+    interface Heartbeat<T> extends OfHeartbeat<T> {
         @Override
         default Duration trustsSilence() {
             return Duration.ofMinutes(3);
@@ -88,9 +101,10 @@ final class Connections implements AutoCloseable {
 
     /** Opens nothing yet. */
     Connections(Source database, boolean isPool, LeaseClock clock) {
-        this.supply = new ConnectionSupply(database, isPool, MOST, clock);
+        this.supply = new ConnectionSupply(database, isPool, THREADS, clock);
         this.clock = clock;
-        this.threads = new ParallelRequests(MOST, "leasehold-jdbc", clock);
+        this.calls = new ParallelRequests(THREADS, "leasehold-jdbc", clock);
+        this.heartbeats = new ParallelRequests(THREADS, "leasehold-jdbc", clock);
     }
 
     ConnectionSupply supply() {
@@ -110,7 +124,7 @@ final class Connections implements AutoCloseable {
 
     /** Throws what is checked as the cause of a {@link CompletionException}. */
     private <T> T askOnce(Duration timeout, Request<T> request) throws InterruptedException {
-        AtomicBoolean isDecided = new AtomicBoolean(); // the request is either sent or given up, never both
+
         CompletableFuture<T> answer = new CompletableFuture<>();
         Answers<T> caller = new Answers<>() {
             @Override
@@ -123,20 +137,59 @@ final class Connections implements AutoCloseable {
                 answer.completeExceptionally(cause);
             }
         };
-        threads.send(
-                "the database", timeout, caller, left -> send(request, isDecided, new Deadline(left, clock), timeout));
+        Exchange exchange = start("the database", timeout, request, caller);
         try {
-            return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return await(answer, exchange);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : new CompletionException(e.getCause());
         } catch (TimeoutException e) {
-            throw isDecided.getAndSet(true)
-                    ? new CompletionException(
-                            new SQLTimeoutException("the database did not answer within " + Durations.text(timeout), e))
-                    : noConnection(timeout);
+            if (exchange.giveUp()) {
+                throw noConnection(timeout);
+            }
+            if (isOvertaken(exchange)) {
+                exchange.abort();
+            }
+            throw new CompletionException(
+                    new SQLTimeoutException("the database did not answer within " + Durations.text(timeout), e));
         } finally {
-            isDecided.set(true);
+            boolean unused = exchange.giveUp();
         }
+    }
+
+    private <T> T await(Future<T> answer, Exchange exchange)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        Deadline wait = new Deadline(exchange.deadline.timeout(), LeaseClock.system());
+        while (true) {
+            try {
+                return answer.get(Durations.min(wait.left(), RECLAIM_AFTER).toNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                if (wait.isOver()) {
+                    throw e;
+                }
+                if (!exchange.isDecided() && (supply.isPool() || !exchange.hasThread)) {
+                    underWay.stream().filter(other -> givesWay(other, exchange)).forEach(Exchange::abort);
+                }
+            }
+        }
+    }
+
+    /** A heartbeat that is long overdue gives way to another one, which may be its own second try. It has had more than a third of its ttl by then. */
+    private boolean givesWay(Exchange sent, Exchange waiting) {
+        long expected = Math.max(sent.deadline.timeout().toNanos() / 8 * 5, lastAnswer.tookNanos() / 4 * 5);
+        return sent.deadline.isOver()
+                || (sent.isHeartbeat && waiting.isHeartbeat && clock.nanoTime() - sent.sentNanos() > expected);
+    }
+
+    /** Whether a later request was answered. Then this one does not wait for a slow network. */
+    private boolean isOvertaken(Exchange exchange) {
+        Answered last = lastAnswer;
+        return last.atNanos() - last.tookNanos() - exchange.sentNanos() > JUST_NOW.toNanos();
+    }
+
+    private <T> Exchange start(String key, Duration timeout, Request<T> request, Answers<T> answers) {
+        Exchange exchange = new Exchange(new Deadline(timeout, clock), request instanceof OfHeartbeat);
+        (exchange.isHeartbeat ? heartbeats : calls).send(key, timeout, answers, left -> send(request, exchange));
+        return exchange;
     }
 
     private static LeaseUnavailableException noConnection(Duration timeout) {
@@ -161,19 +214,21 @@ final class Connections implements AutoCloseable {
 
     /** Does not wait for the answer. */
     <T> void ask(String key, Duration timeout, Request<T> request, Answers<T> answers) {
-        threads.send(
-                key, timeout, answers, left -> send(request, new AtomicBoolean(), new Deadline(left, clock), timeout));
+        Exchange unused = start(key, timeout, request, answers);
     }
 
-    /** Sends a request whose outcome does not matter. */
-    void tell(String key, Duration timeout, Consumer<Connection> request) {
+    /** Sends a request whose outcome does not matter, and then runs the last step in any case. */
+    void tell(String key, Duration timeout, Consumer<Connection> request, Runnable lastStep) {
         Answers<Boolean> nobody = new Answers<>() {
             @Override
-            public void answered(String unused, Boolean answer) {}
+            public void answered(String unused, Boolean answer) {
+                lastStep.run();
+            }
 
             @Override
             public void failed(String unused, Exception cause) {
                 LOG.debug("a request about '{}' was not sent", key, cause);
+                lastStep.run();
             }
         };
         try {
@@ -190,12 +245,12 @@ final class Connections implements AutoCloseable {
         }
     }
 
-    private <T> T send(Request<T> request, AtomicBoolean isDecided, Deadline deadline, Duration timeout)
-            throws SQLException, InterruptedException {
-        Connection connection = connect(request.trustsSilence(), deadline, timeout);
+    private <T> T send(Request<T> request, Exchange exchange) throws SQLException, InterruptedException {
+        exchange.hasThread = true;
+        Connection connection = connect(request.trustsSilence(), exchange);
         boolean works = true;
         try {
-            return sendOn(connection, request, isDecided, deadline);
+            return sendOn(connection, request, exchange);
         } catch (SQLException e) {
             works = SqlErrors.isRefusal(e) && !SqlErrors.isReadOnly(e); // a new connection may lead to the new primary
             if (!SqlErrors.isRefusal(e)) {
@@ -210,7 +265,9 @@ final class Connections implements AutoCloseable {
             works = e instanceof LeaseException;
             throw e;
         } finally {
-            if (works && !connection.isClosed()) {
+            if (exchange.isAborted() && isOvertaken(exchange)) {
+                supply.discard(connection);
+            } else if (works && !exchange.isAborted() && !connection.isClosed()) {
                 supply.giveBack(connection);
             } else {
                 supply.discardBroken(connection);
@@ -218,26 +275,27 @@ final class Connections implements AutoCloseable {
         }
     }
 
-    private <T> T sendOn(Connection connection, Request<T> request, AtomicBoolean isDecided, Deadline deadline)
-            throws SQLException {
-        long left = deadline.left().toMillis();
-        if (left <= 0 || wouldBeLate(request, deadline) || isDecided.getAndSet(true)) {
+    private <T> T sendOn(Connection connection, Request<T> request, Exchange exchange) throws SQLException {
+        long left = exchange.deadline.left().toMillis();
+        int usual = connection.getNetworkTimeout();
+        long start = clock.nanoTime();
+        if (left <= 0 || wouldBeLate(request, exchange.deadline) || !exchange.begin(connection, start)) {
             throw new LeaseUnavailableException("there was no time left to ask the database");
         }
-        int usual = connection.getNetworkTimeout();
-        int own = request instanceof Heartbeat ? 1 : 0;
-        boolean isPatient = heartbeats.addAndGet(own) <= MOST_PATIENT || own == 0;
-        long longest = (isPatient ? left : Math.min(left, SLACK_MILLIS)) + SLACK_MILLIS;
+        LeaseScheduler.Timer limit = () -> {};
         try {
-            connection.setNetworkTimeout(Runnable::run, (int) Math.min(longest, Integer.MAX_VALUE));
-            long start = clock.nanoTime();
+            underWay.add(exchange);
+            limit = supply.timers().schedule(exchange::abort, Duration.ofMillis(left + SLACK_MILLIS - ABORT_MILLIS));
+            connection.setNetworkTimeout(Runnable::run, (int) Math.min(left + SLACK_MILLIS, Integer.MAX_VALUE));
             T answer = request.on(connection);
             long end = clock.nanoTime();
             lastAnswer = new Answered(end, end - start);
             return answer;
         } finally {
-            heartbeats.addAndGet(-own);
-            if (!connection.isClosed()) {
+            exchange.end();
+            underWay.remove(exchange);
+            limit.cancel();
+            if (!exchange.isAborted() && !connection.isClosed()) {
                 connection.setNetworkTimeout(Runnable::run, usual); // not every pool does it
             }
         }
@@ -256,10 +314,12 @@ final class Connections implements AutoCloseable {
                 && deadline.left().toNanos() < last.tookNanos();
     }
 
-    private Connection connect(Duration silence, Deadline deadline, Duration timeout) throws InterruptedException {
+    private Connection connect(Duration silence, Exchange exchange) throws InterruptedException {
+        Deadline deadline = exchange.deadline;
         try {
             while (true) {
-                Idle next = supply.take(deadline.left()).orElseThrow(() -> noConnection(timeout));
+                Idle next = supply.take(deadline.left(), exchange.isHeartbeat)
+                        .orElseThrow(() -> noConnection(deadline.timeout()));
                 if (clock.nanoTime() - next.sinceNanos() < silence.toNanos() || answers(next.connection(), deadline)) {
                     return next.connection();
                 }
@@ -285,7 +345,11 @@ final class Connections implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.close();
+        calls.close();
+        heartbeats.close();
+        underWay.stream()
+                .filter(exchange -> clock.nanoTime() - exchange.sentNanos() > RECLAIM_AFTER.toNanos())
+                .forEach(Exchange::abort);
         supply.close();
     }
 }

@@ -75,6 +75,14 @@ enum Database {
         };
     }
 
+    /**
+     * A further condition that is always true, and ends the statement's wait for a locked row. PostgreSQL would wait for ever, also after its client was
+     * killed. The setting ends with the transaction, so it reaches no other user of a pool.
+     */
+    String lockTimeout() {
+        return this == POSTGRESQL ? " and set_config('lock_timeout', '1s', true) <> ''" : "";
+    }
+
     /** The statements in the form that a proxy sends to the primary, as far as one is known. */
     String onPrimary(String statements) {
         return this == POSTGRESQL ? Pgpool.onPrimary(statements) : statements;

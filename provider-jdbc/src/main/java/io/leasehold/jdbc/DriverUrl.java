@@ -39,6 +39,9 @@ final class DriverUrl implements Connections.Source {
                     all.put(name, value);
                 }
             });
+            if (!sets("socketFactory") && AnyAddressSocketFactory.suits(url)) {
+                all.put("socketFactory", AnyAddressSocketFactory.class.getName());
+            }
             all.putAll(properties);
             return DriverManager.getConnection(url, all);
         }

@@ -28,6 +28,7 @@ public final class JdbcProviderFactory extends RecordStoreFactory {
                     Capability.FORGETS_KEYS)
             .waiting(WaitBound.of(Duration.ofMillis(500)), WaitBound.of(Duration.ofSeconds(1)), 2)
             .oneServer(true)
+            .maxConcurrentRequests(Connections.CONCURRENT_REQUESTS)
             .repeatAfter(error -> !(error instanceof LeaseUnavailableException)) // which is the database's last word
             .build();
 

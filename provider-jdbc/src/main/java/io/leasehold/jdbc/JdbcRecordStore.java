@@ -47,11 +47,11 @@ final class JdbcRecordStore implements RecordStore {
             "insert into leasehold (version, record, name, written, server) values (?, {toText}, ?, {now}, {server})";
     private static final String UPDATE =
             "update leasehold set version = ?, record = {toText}, written = {now}, server = {server}"
-                    + " where name = ? and version = ? and not ({readOnly})";
+                    + " where name = ? and version = ? and not ({readOnly}){lockTimeout}";
 
     /** A first grant is selected from the row of the cleanup, so there is none if that has another version. */
     private static final String CREATE = " into leasehold (version, record, name, written, server)"
-            + " select ?, {toText}, ?, {now}, {server} from leasehold where name = ? and version = ? and not ({readOnly})";
+            + " select ?, {toText}, ?, {now}, {server} from leasehold where name = ? and version = ? and not ({readOnly}){lockTimeout}";
 
     /**
      * Ends a first grant on PostgreSQL. The insert's snapshot can miss a deletion, so a later snapshot checks the cleanup again before the commit. A
@@ -81,8 +81,9 @@ final class JdbcRecordStore implements RecordStore {
     /** PostgreSQL's state for each statement after an error within a transaction. */
     private static final String IN_FAILED_TRANSACTION = "25P02";
 
-    private static final String DELETE = "delete from leasehold where name = ? and version = ?";
-    private static final String NAMES = "select name from leasehold where name > ? order by name limit 1000";
+    private static final String DELETE = "delete from leasehold where name = ? and version = ?{lockTimeout}";
+    private static final String NAMES = "select name from leasehold where name > ?"
+            + " and (name like ? escape '!' or name like ? escape '!') order by name limit 1000";
 
     /** Without notifications, each waiter reads the record at least eight times per ttl. */
     private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
@@ -160,6 +161,12 @@ final class JdbcRecordStore implements RecordStore {
     @Override
     public Optional<Stored> read(String key, Duration timeout) throws Exception {
         return connections.read(timeout, connection -> read(connection, key));
+    }
+
+    @Override
+    public Optional<Stored> readForHeartbeat(String key, Duration timeout) throws Exception {
+        return connections.read(
+                timeout, (Connections.OfHeartbeat<Optional<Stored>>) connection -> read(connection, key));
     }
 
     private Optional<Stored> read(Connection connection, String key) throws SQLException {
@@ -441,16 +448,20 @@ final class JdbcRecordStore implements RecordStore {
         return () -> {
             String[] last = {""};
             return new Pages<>(() -> {
-                List<String> names = connections.read(timeout, connection -> names(connection, last[0]));
+                List<String> names = connections.read(timeout, connection -> names(connection, last[0], prefix));
                 names.forEach(name -> last[0] = name);
                 return names.isEmpty() ? Optional.empty() : Optional.of(KeyNames.keys(names, prefix));
             });
         };
     }
 
-    private List<String> names(Connection connection, String after) throws SQLException {
+    private List<String> names(Connection connection, String after, String prefix) throws SQLException {
+        List<String> patterns = KeyNames.prefixes(prefix).stream()
+                .map(start -> start.replace("_", "!_") + "%")
+                .toList();
         List<String> names = new ArrayList<>();
-        try (PreparedStatement select = statements.prepare(connection, NAMES, after);
+        try (PreparedStatement select = statements.prepare(
+                        connection, NAMES, after, patterns.get(0), patterns.get(patterns.size() - 1));
                 ResultSet rows = select.executeQuery()) {
             while (rows.next()) {
                 names.add(rows.getString(1));

@@ -41,6 +41,9 @@ final class Notifier {
 
     private boolean isScheduled;
 
+    /** Whether a message has come since the last statement began. */
+    private boolean hasNews;
+
     Notifier(Connections connections, Statements statements, String channel, LeaseScheduler scheduler) {
         this.connections = connections;
         this.statements = statements;
@@ -56,6 +59,7 @@ final class Notifier {
     /** Does not block. A later message for the key replaces this one. */
     synchronized void sendSoon(String key, String message) {
         collected.put(key, message);
+        hasNews = true;
         if (!isScheduled) {
             isScheduled = true;
             connections.supply().keepFor(COLLECTED, TIMEOUT);
@@ -64,10 +68,17 @@ final class Notifier {
     }
 
     private void startSending() {
-        synchronized (this) {
-            isScheduled = false;
+        connections.tell(channel, TIMEOUT, this::sendCollected, this::sent);
+    }
+
+    /** One statement is under way at a time. On a slow network, these would otherwise take all connections. */
+    private synchronized void sent() {
+        isScheduled = hasNews && !collected.isEmpty();
+        hasNews = false;
+        connections.supply().keepFor(COLLECTED, isScheduled ? TIMEOUT : Duration.ZERO);
+        if (isScheduled) {
+            scheduler.schedule(this::startSending, DELAY);
         }
-        connections.tell(channel, TIMEOUT, this::sendCollected);
     }
 
     private void sendCollected(Connection connection) {
@@ -75,12 +86,15 @@ final class Notifier {
         synchronized (this) {
             messages = List.copyOf(collected.values());
             collected.clear();
-            if (!isScheduled) {
-                connections.supply().keepFor(COLLECTED, Duration.ZERO);
-            }
+            hasNews = false;
         }
         if (!messages.isEmpty()) {
             send(connection, messages);
+        }
+        synchronized (this) { // before the connection goes back, or a pool would not get it
+            if (!hasNews) {
+                connections.supply().keepFor(COLLECTED, Duration.ZERO);
+            }
         }
     }
 

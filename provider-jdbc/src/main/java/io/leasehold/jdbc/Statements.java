@@ -22,6 +22,7 @@ final class Statements {
     /** Completes the text as {@link Table#sql} does, and sets the values. The caller closes the statement. */
     PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
         PreparedStatement statement = connection.prepareStatement(completed.computeIfAbsent(sql, this::complete));
+        Exchange.runs(statement);
         if (sharesSessions) {
             Pooler.leaveUnprepared(statement);
         }
@@ -32,6 +33,8 @@ final class Statements {
     }
 
     private String complete(String sql) {
-        return table.database().onPrimary(table.sql(sql));
+        return table.database()
+                .onPrimary(
+                        table.sql(sql.replace("{lockTimeout}", table.database().lockTimeout())));
     }
 }

@@ -49,6 +49,20 @@ abstract class SqlFixture implements LeaseProviderFixture {
     }
 
     @Override
+    public AutoCloseable blockKey(String key) throws SQLException {
+        Connection console = DriverManager.getConnection(url());
+        console.setAutoCommit(false);
+        assertThat(console.createStatement()
+                        .executeUpdate("update leasehold set written = 1 where name = '" + KeyNames.of(key) + "'"))
+                .isOne();
+        return () -> {
+            try (console) {
+                console.rollback();
+            }
+        };
+    }
+
+    @Override
     public void exhaustGeneration(String key) {
         rewrite(key, json -> json.replaceFirst("(?<=\"generation\":\")\\d+", Long.toString(Long.MAX_VALUE)));
     }

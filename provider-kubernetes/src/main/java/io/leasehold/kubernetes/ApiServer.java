@@ -2,11 +2,18 @@ package io.leasehold.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.kubernetes.Connections.Exchange;
+import io.leasehold.kubernetes.Connections.Pool;
+import io.leasehold.recordstore.spi.Addresses;
+import io.leasehold.recordstore.spi.ReconnectingClient;
 import io.leasehold.spi.Deadline;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -14,8 +21,8 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
@@ -30,14 +37,15 @@ final class ApiServer implements AutoCloseable {
     /** This part of its timeout is left for the last try of a throttled request. */
     private static final int LAST_PART = 3;
 
-    /** An API server takes 100 requests at a time on one connection, and the JDK's client fails those beyond. */
-    private static final int MOST_UNDER_WAY = 64;
+    private static final Duration LONGEST_SEARCH = Duration.ofSeconds(2);
 
-    private final Semaphore places = new Semaphore(MOST_UNDER_WAY, true);
     private final HttpClient.Version version;
     private final Cluster cluster;
     private final Supplier<String> token;
     private final Connections connections;
+
+    /** Names an address in place of the host while the first address of that name is dead. The JDK tries no other one. */
+    private volatile URI base;
 
     /**
      * What is sent.
@@ -69,10 +77,43 @@ final class ApiServer implements AutoCloseable {
         this.cluster = cluster;
         this.token = token;
         this.connections = connections;
+        this.base = cluster.server();
         // With HTTP/2, parallel heartbeats need no handshakes of their own. But no timeout closes its connection.
         this.version = cluster.hasTls() && connections.canReconnect()
                 ? HttpClient.Version.HTTP_2
                 : HttpClient.Version.HTTP_1_1;
+    }
+
+    /** From now on, clients of our own are replaced if their connections go silent. */
+    void probeWith(Request read) {
+        if (connections.canReconnect()) {
+            connections.calls().probeWith((pool, timeout) -> probe(pool, read, timeout));
+            connections.heartbeats().probeWith((pool, timeout) -> probe(pool, read.multiplexed(), timeout));
+        }
+    }
+
+    private Answer probe(Pool pool, Request read, Duration timeout) throws IOException, InterruptedException {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        boolean unused = chooseAddress(deadline);
+        return sendOn(pool, read, deadline);
+    }
+
+    /** Blocks while it looks for an address of the server's name that answers. Returns whether that is another one than before. */
+    boolean chooseAddress(Deadline deadline) {
+        URI server = cluster.server();
+        URI before = base;
+        if (connections.canReconnect()) {
+            int port = server.getPort() >= 0 ? server.getPort() : cluster.hasTls() ? 443 : 80;
+            InetSocketAddress first = new InetSocketAddress(server.getHost(), port);
+            InetSocketAddress chosen = Addresses.reachable(
+                    first, Durations.min(LONGEST_SEARCH, deadline.left().dividedBy(2)));
+            String address = chosen.equals(first) ? "" : chosen.getAddress().getHostAddress();
+            base = address.isEmpty()
+                    ? server
+                    : URI.create(server.getScheme() + "://" + (address.contains(":") ? "[" + address + "]" : address)
+                            + ":" + port);
+        }
+        return !base.equals(before);
     }
 
     String namespace() {
@@ -103,12 +144,32 @@ final class ApiServer implements AutoCloseable {
     }
 
     private Answer sendOnce(Request request, Deadline deadline) throws IOException, InterruptedException {
-        if (!places.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
-            throw deadline.timedOut("the wait behind " + MOST_UNDER_WAY + " requests to " + this);
+        ReconnectingClient<Pool> clients = request.isMultiplexed() ? connections.heartbeats() : connections.calls();
+        try {
+            return clients.start(
+                            deadline.required("a request to " + this),
+                            (pool, timeout) -> sendOn(pool, request, deadline))
+                    .await(request.isMultiplexed() && request.body().isPresent());
+        } catch (UncheckedIOException e) {
+            throw new IOException(e.getMessage(), e.getCause());
+        } catch (TimeoutException e) {
+            throw new HttpTimeoutException(e.getMessage());
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new IOException(e);
         }
+    }
+
+    private Answer sendOn(Pool pool, Request request, Deadline deadline) throws IOException, InterruptedException {
         HttpClient.Version protocol = request.isMultiplexed() ? version : HttpClient.Version.HTTP_1_1;
         try {
-            return exchange(request, protocol, deadline);
+            return exchange(pool, request, protocol, deadline);
+        } catch (LeaseUnavailableException unsent) {
+            if (!(unsent.getCause() instanceof ConnectException) || !chooseAddress(deadline)) {
+                throw unsent;
+            }
+            return exchange(pool, request, protocol, deadline);
         } catch (IOException e) {
             if (protocol == HttpClient.Version.HTTP_1_1
                     || !request.method().equals("GET")
@@ -116,15 +177,13 @@ final class ApiServer implements AutoCloseable {
                 throw e;
             }
             // The server ends connections to spread its load, and with each 401. Then Java 17 drops the answer, too.
-            return exchange(request, HttpClient.Version.HTTP_1_1, deadline);
-        } finally {
-            places.release();
+            return exchange(pool, request, HttpClient.Version.HTTP_1_1, deadline);
         }
     }
 
-    private Answer exchange(Request request, HttpClient.Version protocol, Deadline deadline)
+    private Answer exchange(Pool pool, Request request, HttpClient.Version protocol, Deadline deadline)
             throws IOException, InterruptedException {
-        try (Exchange exchange = connections.begin(false)) {
+        try (Exchange exchange = pool.begin(deadline)) {
             HttpResponse<Body> response = start(exchange, request, protocol, deadline);
             return Answer.of(response, response.body().rest(deadline));
         }
@@ -137,7 +196,7 @@ final class ApiServer implements AutoCloseable {
      * @return the answer if the server has refused the watch
      */
     Optional<Answer> watch(String path, Deadline opening, Events events) throws IOException, InterruptedException {
-        try (Exchange exchange = connections.begin(true)) {
+        try (Exchange exchange = connections.calls().current().begin(opening)) {
             HttpResponse<Body> response = start(exchange, Request.get(path), HttpClient.Version.HTTP_1_1, opening);
             if (response.statusCode() / 100 != 2) {
                 return Optional.of(Answer.of(response, response.body().rest(opening)));
@@ -149,7 +208,7 @@ final class ApiServer implements AutoCloseable {
 
     private HttpResponse<Body> start(Exchange exchange, Request request, HttpClient.Version protocol, Deadline deadline)
             throws IOException, InterruptedException {
-        HttpRequest.Builder http = HttpRequest.newBuilder(cluster.server().resolve(request.path()))
+        HttpRequest.Builder http = HttpRequest.newBuilder(base.resolve(request.path()))
                 .version(protocol)
                 .header("Accept", "application/json")
                 .header("User-Agent", "leasehold")

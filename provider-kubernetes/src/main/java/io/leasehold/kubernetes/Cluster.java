@@ -9,6 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 
 /** Finds API server, namespace and credentials in the settings. Only a URI without a host takes what is missing from the pod, so its token goes to no other server. */
 final class Cluster {
@@ -107,7 +110,14 @@ final class Cluster {
             requireNoCertificates("'tls' is 'off'");
             return builder;
         }
-        return builder.sslContext(Tls.required(withAuthority()).context());
+        SSLContext context = Tls.required(withAuthority()).context();
+        if (server.getHost().matches("([\\p{Alnum}-]{1,63}\\.)*\\p{Alpha}[\\p{Alnum}-]{0,62}")) {
+            // the certificate is checked for this name also if a request names one of its addresses
+            SSLParameters parameters = context.getDefaultSSLParameters();
+            parameters.setServerNames(List.of(new SNIHostName(server.getHost())));
+            builder.sslParameters(parameters);
+        }
+        return builder.sslContext(context);
     }
 
     private ProviderSettings withAuthority() {

@@ -1,126 +1,117 @@
 package io.leasehold.kubernetes;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.spi.ReconnectingClient;
+import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the connections to the API server. After a timeout, all further requests get new ones: if a server has vanished behind its load balancer, the old
- * ones would cost more timeouts, and the third one a lease. Thread-safe.
+ * The ways to the API server. Heartbeats have an HTTP client of their own, so that answers to other requests do not hide that their connection is dead.
+ *
+ * @param canReconnect false for the application's client, whose connections stay as they are
  */
-final class Connections implements AutoCloseable {
+record Connections(ReconnectingClient<Pool> calls, ReconnectingClient<Pool> heartbeats, boolean canReconnect)
+        implements AutoCloseable {
 
-    private final Supplier<ClosableClient> clients;
-    private final boolean canReconnect;
-    private @Nullable Pool current;
-    private boolean isClosed;
-
-    private record Pool(ClosableClient client, Set<Exchange> exchanges) {}
-
-    private Connections(Supplier<ClosableClient> clients, boolean canReconnect) {
-        this.clients = clients;
-        this.canReconnect = canReconnect;
-    }
+    private static final String THREAD = "leasehold-kubernetes";
 
     static Connections own(HttpClient.Builder builder) {
-        ThreadGroup group = new ThreadGroup("leasehold-kubernetes");
-        return new Connections(() -> ClosableClient.build(builder, group), true);
+        ThreadGroup group = new ThreadGroup(THREAD);
+        return of(
+                () -> {
+                    synchronized (builder) {
+                        return ClosableClient.build(builder, group);
+                    }
+                },
+                true);
     }
 
-    /** The connections of the application's client stay as they are. */
     static Connections shared(HttpClient client) {
-        return new Connections(() -> new ClosableClient(client, () -> {}), false);
+        return of(() -> new ClosableClient(client, () -> {}), false);
     }
 
-    /** Whether connections are given up after a timeout. */
-    boolean canReconnect() {
-        return canReconnect;
-    }
-
-    /**
-     * Begins a request, which the caller closes.
-     *
-     * @param isWatch whether it ends when its connections are given up. Other requests may still get their answers
-     */
-    synchronized Exchange begin(boolean isWatch) {
-        if (isClosed) {
-            throw new LeaseUnavailableException("the connection to the API server is closed");
-        }
-        if (current == null) {
-            current = new Pool(clients.get(), new HashSet<>());
-        }
-        Exchange exchange = new Exchange(current, isWatch);
-        current.exchanges().add(exchange);
-        return exchange;
-    }
-
-    private synchronized void end(Exchange exchange) {
-        if (exchange.pool.exchanges().remove(exchange)) {
-            closeIfUnused(exchange.pool);
-        }
-    }
-
-    @SuppressWarnings("ReferenceEquality") // why: two pools are never the same
-    private synchronized void giveUp(Pool pool) {
-        if (pool == current) {
-            current = null;
-            List.copyOf(pool.exchanges()).stream()
-                    .filter(exchange -> exchange.isWatch)
-                    .forEach(watch -> watch.body.abort());
-            closeIfUnused(pool);
-        }
-    }
-
-    /** Not earlier, because a client that is shut down ends no request at its timeout. */
-    @SuppressWarnings("ReferenceEquality") // why: two pools are never the same
-    private void closeIfUnused(Pool pool) {
-        if (pool != current && pool.exchanges().isEmpty()) {
-            pool.client().closer().run();
-        }
+    private static Connections of(Supplier<ClosableClient> clients, boolean canReconnect) {
+        Supplier<Pool> opener = () -> new Pool(clients.get());
+        return new Connections(
+                new ReconnectingClient<>(THREAD, opener, Pool::close),
+                new ReconnectingClient<>(THREAD, opener, Pool::close),
+                canReconnect);
     }
 
     @Override
-    public synchronized void close() {
-        isClosed = true;
-        if (current != null) {
-            giveUp(current);
+    public void close() {
+        calls.close();
+        heartbeats.close();
+    }
+
+    /** One HTTP client. Thread-safe. */
+    static final class Pool {
+
+        /** An API server takes 100 requests at a time on one connection of HTTP/2, and the JDK's client fails those beyond. */
+        private final Semaphore streams = new Semaphore(64, true);
+
+        private final ClosableClient client;
+        private final Set<Body> bodies = new HashSet<>();
+        private boolean isClosed;
+
+        private Pool(ClosableClient client) {
+            this.client = client;
+        }
+
+        /** Begins a request, which the caller closes. */
+        Exchange begin(Deadline deadline) throws InterruptedException {
+            if (!streams.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
+                throw deadline.timedOut("the wait behind other requests to the API server");
+            }
+            Body body = new Body();
+            synchronized (this) {
+                if (isClosed) {
+                    streams.release();
+                    throw new LeaseUnavailableException("the connection to the API server is closed");
+                }
+                bodies.add(body);
+            }
+            return new Exchange(this, body);
+        }
+
+        /** Closes the client after the last request, because a client that is shut down ends no request at its timeout. */
+        private synchronized void end(Body body) {
+            streams.release();
+            if (bodies.remove(body) && isClosed && bodies.isEmpty()) {
+                client.closer().run();
+            }
+        }
+
+        /** Also ends the watch. */
+        private synchronized void close() {
+            isClosed = true;
+            bodies.forEach(Body::abort);
+            if (bodies.isEmpty()) {
+                client.closer().run();
+            }
         }
     }
 
     /** One request and its answer. */
-    final class Exchange implements AutoCloseable {
-
-        private final Pool pool;
-        private final boolean isWatch;
-        private final Body body = new Body();
-
-        private Exchange(Pool pool, boolean isWatch) {
-            this.pool = pool;
-            this.isWatch = isWatch;
-        }
+    record Exchange(Pool pool, Body body) implements AutoCloseable {
 
         /** Blocks until the headers have arrived. The JDK repeats no POST, PATCH or DELETE that has left. */
         HttpResponse<Body> send(HttpRequest request) throws IOException, InterruptedException {
-            try {
-                return pool.client().http().send(request, headers -> body);
-            } catch (HttpTimeoutException e) {
-                giveUp(pool);
-                throw e;
-            }
+            return pool.client.http().send(request, headers -> body);
         }
 
         @Override
         public void close() {
             body.abort();
-            end(this);
+            pool.end(body);
         }
     }
 }

@@ -25,6 +25,7 @@ public final class KubernetesProviderFactory extends RecordStoreFactory {
 
     private static final StoreFeatures FEATURES = StoreFeatures.builder()
             .capabilities(Capability.SURVIVES_RESTART, Capability.PUSH_WATCH, Capability.FORGETS_KEYS)
+            .maxConcurrentRequests(64)
             .repeatAfter(KubernetesRecordStore::mayPass)
             .build();
 

@@ -65,6 +65,7 @@ final class KubernetesRecordStore implements RecordStore {
 
     /** Waits for a server that is away or busy, and fails at once for one that refuses this client. */
     void open(Deadline deadline) throws InterruptedException {
+        boolean unusedChange = server.chooseAddress(deadline);
         Answer answer = Retries.within(deadline.left(), failure -> !isUntrusted(failure), left -> {
             try {
                 // multiplexed, so that the first heartbeat finds its connection open
@@ -84,6 +85,7 @@ final class KubernetesRecordStore implements RecordStore {
             throw new LeaseUnavailableException(server + " cannot be used: " + e.getMessage(), e);
         }
         rights.begin(deadline);
+        server.probeWith(Request.get(pathOf(LeaseAdmin.CLEANUP)));
     }
 
     private static boolean isUntrusted(Throwable failure) {

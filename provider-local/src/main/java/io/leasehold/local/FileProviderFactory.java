@@ -67,6 +67,7 @@ public final class FileProviderFactory extends RecordStoreFactory {
     private static final WaitBound SECOND = WaitBound.of(Duration.ofSeconds(1));
 
     private static final StoreFeatures FEATURES = StoreFeatures.builder()
+            .maxConcurrentRequests(32)
             .capabilities(
                     Capability.SURVIVES_RESTART,
                     Capability.SURVIVES_POWER_LOSS,

@@ -5,15 +5,16 @@ import com.mongodb.MongoException;
 import com.mongodb.MongoNamespace;
 import com.mongodb.ReadPreference;
 import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.connection.ClusterDescription;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.recordstore.spi.BlockingRequests;
+import io.leasehold.recordstore.spi.ReconnectingClient;
 import io.leasehold.spi.Deadline;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import org.bson.Document;
 
@@ -23,19 +24,58 @@ import org.bson.Document;
  */
 final class Commands implements AutoCloseable {
 
-    private final MongoClient client;
     private final MongoNamespace namespace;
-    private final MongoDatabase database;
-    private final Runnable closeClient;
-    private final BlockingRequests requests = new BlockingRequests("leasehold-mongodb");
+    private final ReconnectingClient<Driver> clients;
+    private final boolean isOwnClient;
+    private final int poolSize;
 
+    /** A client, and its database without the application's settings. */
+    record Driver(MongoClient client, MongoDatabase database) {
+
+        Driver(MongoClient client, MongoNamespace namespace) {
+            this(
+                    client,
+                    client.getDatabase(namespace.getDatabaseName())
+                            .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
+                            .withReadPreference(ReadPreference.primary()));
+        }
+
+        Document run(Document command, Duration timeout) {
+            return DriverTimeouts.limit(database, timeout)
+                    .runCommand(DriverTimeouts.limit(command, timeout), ReadPreference.primary());
+        }
+    }
+
+    /** Uses the application's client, which tells nothing about its pool. */
     Commands(MongoClient client, MongoNamespace namespace, Runnable closeClient) {
-        this.client = client;
         this.namespace = namespace;
-        this.closeClient = closeClient;
-        this.database = client.getDatabase(namespace.getDatabaseName())
-                .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
-                .withReadPreference(ReadPreference.primary());
+        this.clients = new ReconnectingClient<>(
+                "leasehold-mongodb", () -> new Driver(client, namespace), driver -> closeClient.run());
+        this.isOwnClient = false;
+        this.poolSize = MongoUri.POOL;
+    }
+
+    Commands(MongoClientSettings settings, MongoNamespace namespace) {
+        this.namespace = namespace;
+        this.clients = new ReconnectingClient<>(
+                "leasehold-mongodb",
+                () -> new Driver(MongoClients.create(settings), namespace),
+                driver -> driver.client().close());
+        this.isOwnClient = true;
+        int most = settings.getConnectionPoolSettings().getMaxSize();
+        this.poolSize = most == 0 ? MongoUri.POOL : most;
+    }
+
+    /** From now on, a client of our own is replaced if its connections go silent. */
+    void opened() {
+        if (isOwnClient) {
+            clients.probeWith((driver, timeout) -> driver.run(new Document("ping", 1), timeout));
+        }
+    }
+
+    /** The change stream and the flush of the journal each take one more connection. */
+    int maxConcurrentRequests() {
+        return poolSize - 2;
     }
 
     MongoNamespace namespace() {
@@ -44,7 +84,7 @@ final class Commands implements AutoCloseable {
 
     /** What the driver knows of the servers now. Does not block. */
     ClusterDescription cluster() {
-        return client.getClusterDescription();
+        return clients.current().client().getClusterDescription();
     }
 
     /** Begins a command whose first field names the collection. */
@@ -86,30 +126,30 @@ final class Commands implements AutoCloseable {
     }
 
     Document send(Document command, Duration timeout) throws InterruptedException {
-        return await(start(command, timeout), timeout);
+        return await(start(command, timeout), false);
     }
 
     /** Blocks for an answer. A timeout becomes a {@link MongoException}, like the driver's own. */
-    static Document await(Future<Document> answer, Duration timeout) throws InterruptedException {
+    static Document await(ReconnectingClient<Driver>.Call<Document> answer, boolean isHeartbeat)
+            throws InterruptedException {
         try {
-            return BlockingRequests.await(answer, timeout);
+            return answer.await(isHeartbeat);
+        } catch (TimeoutException | UncheckedIOException e) {
+            throw new MongoException(e.getMessage(), e);
         } catch (InterruptedException | RuntimeException e) {
             throw e;
-        } catch (TimeoutException e) {
-            throw new MongoException(e.getMessage(), e);
         } catch (Exception e) {
             throw new IllegalStateException("MongoDB's driver has failed: " + e.getMessage(), e);
         }
     }
 
-    Future<Document> start(Document command, Duration timeout) {
-        return requests.start(
-                () -> within(timeout).runCommand(DriverTimeouts.limit(command, timeout), ReadPreference.primary()));
+    ReconnectingClient<Driver>.Call<Document> start(Document command, Duration timeout) {
+        return clients.start(timeout, (driver, left) -> driver.run(command, left));
     }
 
     /** For calls on a thread of the caller's own: an interrupt does not end them. */
     MongoDatabase within(Duration timeout) {
-        return DriverTimeouts.limit(database, timeout);
+        return DriverTimeouts.limit(clients.current().database(), timeout);
     }
 
     /** The documents of an answer. It must have them all, or a record that was left out would count as a free key. */
@@ -124,7 +164,6 @@ final class Commands implements AutoCloseable {
 
     @Override
     public void close() {
-        requests.close();
-        closeClient.run();
+        clients.close();
     }
 }

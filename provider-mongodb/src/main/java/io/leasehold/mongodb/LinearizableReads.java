@@ -4,16 +4,13 @@ import com.mongodb.MongoException;
 import com.mongodb.connection.ServerDescription;
 import com.mongodb.connection.ServerType;
 import io.leasehold.LeaseClock;
+import io.leasehold.mongodb.Commands.Driver;
+import io.leasehold.recordstore.spi.ReconnectingClient;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.Optional;
 import org.bson.Document;
 
 /**
@@ -30,7 +27,7 @@ final class LinearizableReads {
 
     private final Commands commands;
     private final Concerns concerns;
-    private Future<?> flush = CompletableFuture.completedFuture("none yet");
+    private Optional<ReconnectingClient<Driver>.Call<Document>> flush = Optional.empty();
     private boolean mayFlush = true;
 
     LinearizableReads(Commands commands, Concerns concerns) {
@@ -42,16 +39,16 @@ final class LinearizableReads {
     List<Document> find(Document find, Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(commands.awaitPrimary(timeout), LeaseClock.system());
         List<ServerDescription> servers = commands.cluster().getServerDescriptions();
-        Future<Document> answer = commands.start(concerns.read(find), deadline.left());
+        ReconnectingClient<Driver>.Call<Document> answer = commands.start(concerns.read(find), deadline.left());
         try {
             if (needsJournalOfPrimary(servers)) {
                 flushUntil(answer, deadline);
             }
-            return Commands.documents(concerns.checked(find, Commands.await(answer, deadline.left())));
+            return Commands.documents(concerns.checked(find, Commands.await(answer, false)));
         } catch (MongoException e) {
             throw MongoErrors.isDenied(e) ? MongoErrors.denied(e) : e;
         } finally {
-            answer.cancel(true);
+            answer.cancel();
         }
     }
 
@@ -68,42 +65,39 @@ final class LinearizableReads {
     }
 
     /** A flush can overtake the read, so it is repeated. */
-    private void flushUntil(Future<?> answer, Deadline deadline) throws InterruptedException {
+    private void flushUntil(ReconnectingClient<Driver>.Call<Document> answer, Deadline deadline)
+            throws InterruptedException {
         Backoff pauses = Backoff.withoutJitter(FIRST_PAUSE, JOURNAL_INTERVAL);
         for (int i = 0;
-                i < MOST_FLUSHES && !endsWithin(answer, deadline.atMost(pauses.next())) && !deadline.isOver();
+                i < MOST_FLUSHES
+                        && !answer.endsWithin(deadline.atMost(pauses.next()).left())
+                        && !deadline.isOver();
                 i++) {
             startFlush(deadline.left());
         }
     }
 
-    private static boolean endsWithin(Future<?> answer, Deadline pause) throws InterruptedException {
-        try {
-            answer.get(pause.left().toNanos(), TimeUnit.NANOSECONDS);
-            return true;
-        } catch (ExecutionException | TimeoutException e) {
-            return answer.isDone();
-        }
-    }
-
     /** Sends a journaled write that matches no document. One at a time serves all readers. */
     private synchronized void startFlush(Duration timeout) throws InterruptedException {
-        if (!mayFlush || !flush.isDone()) {
-            return;
-        }
-        try {
-            flush.get();
-        } catch (ExecutionException e) {
-            mayFlush = !MongoErrors.isDenied(Objects.requireNonNullElse(e.getCause(), e)); // a user who may only read
+        if (flush.isPresent()) {
+            if (!flush.get().endsWithin(Duration.ZERO)) {
+                return;
+            }
+            try {
+                Commands.await(flush.get(), false);
+            } catch (RuntimeException e) {
+                mayFlush = !MongoErrors.isDenied(e); // a user who may only read
+            }
+            flush = Optional.empty();
         }
         if (mayFlush) {
             Document nothing = new Document("q", new Document(LeaseDocument.KEY, new Document("$in", List.of())))
                     .append("limit", 1);
-            flush = commands.start(
+            flush = Optional.of(commands.start(
                     commands.command("delete")
                             .append("deletes", List.of(nothing))
                             .append("writeConcern", new Document("w", 1).append("j", true)),
-                    timeout);
+                    timeout));
         }
     }
 }

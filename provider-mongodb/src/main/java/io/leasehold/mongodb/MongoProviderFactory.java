@@ -1,8 +1,6 @@
 package io.leasehold.mongodb;
 
 import com.mongodb.MongoNamespace;
-import com.mongodb.client.MongoClient;
-import com.mongodb.client.MongoClients;
 import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
@@ -62,9 +60,9 @@ public final class MongoProviderFactory extends RecordStoreFactory {
     public RecordStore connect(ProviderSettings settings, ProviderContext context) throws InterruptedException {
         MongoUri uri = new MongoUri(settings);
         MongoNamespace namespace = Namespaces.of(uri.database(), settings.get(COLLECTION));
-        MongoClient client = MongoClients.create(uri.clientSettings());
+
         return MongoRecordStore.open(
-                new Commands(client, namespace, client::close),
+                new Commands(uri.clientSettings(), namespace),
                 settings.get(CONNECT_TIMEOUT),
                 settings.get(ReadCosts.POLL_INTERVAL),
                 context);

@@ -60,6 +60,7 @@ final class MongoRecordStore implements RecordStore {
         refusal.ifPresent(reason -> context.withdrawn(Capability.PUSH_WATCH, reason));
         this.changes =
                 notifies && refusal.isEmpty() ? Optional.of(new ChangeStream(commands, context)) : Optional.empty();
+        commands.opened();
     }
 
     /** Blocks until the server and the collection are checked. If it fails, it closes the commands. */
@@ -79,8 +80,10 @@ final class MongoRecordStore implements RecordStore {
 
     @Override
     public StoreFeatures features(StoreFeatures declared) {
-        StoreFeatures.Builder live =
-                declared.toBuilder().pollInterval(pollInterval).repeatAfter(MongoErrors::mayPass);
+        StoreFeatures.Builder live = declared.toBuilder()
+                .pollInterval(pollInterval)
+                .repeatAfter(MongoErrors::mayPass)
+                .maxConcurrentRequests(commands.maxConcurrentRequests());
         deployment.limits().forEach(live::without);
         return live.build();
     }
@@ -181,18 +184,20 @@ final class MongoRecordStore implements RecordStore {
                         .append(
                                 "updates",
                                 List.of(new Document("q", LeaseDocument.having(key, expected)).append("u", document)));
-        return write(command, timeout) ? Written.as(next) : Written.REFUSED;
+        return write(command, new Write(key, expected, record).isHeartbeat(), timeout)
+                ? Written.as(next)
+                : Written.REFUSED;
     }
 
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws InterruptedException {
-        return write(deletion(Map.of(key, expected)), timeout);
+        return write(deletion(Map.of(key, expected)), false, timeout);
     }
 
     @Override
     public void deleteAll(Map<String, Version> expected, Duration timeout) throws InterruptedException {
         if (!expected.isEmpty()) {
-            write(deletion(expected), timeout);
+            write(deletion(expected), false, timeout);
         }
     }
 
@@ -204,10 +209,13 @@ final class MongoRecordStore implements RecordStore {
     }
 
     /** Sends a write once, and returns whether it has changed a document. */
-    private boolean write(Document command, Duration timeout) throws InterruptedException {
+    private boolean write(Document command, boolean isHeartbeat, Duration timeout) throws InterruptedException {
         Document answer;
         try {
-            answer = concerns.checked(command, commands.send(concerns.write(command), commands.awaitPrimary(timeout)));
+            answer = concerns.checked(
+                    command,
+                    Commands.await(
+                            commands.start(concerns.write(command), commands.awaitPrimary(timeout)), isHeartbeat));
         } catch (MongoException e) {
             throw MongoErrors.isDenied(e) ? MongoErrors.denied(e) : e;
         }

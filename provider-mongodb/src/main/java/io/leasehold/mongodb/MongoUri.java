@@ -36,8 +36,14 @@ final class MongoUri {
     /** The change stream keeps one connection, and must not starve the heartbeats. */
     private static final int SMALLEST_POOL = 4;
 
-    /** When the network turns slow, each heartbeat needs a connection of its own. The driver would open only two at a time. */
-    private static final int MAX_CONNECTING = 100;
+    /** Hosted services limit the connections of all clients together. */
+    static final int POOL = 40;
+
+    /** When the network turns slow, up to seven heartbeats each need a connection of their own. The driver would open only two at a time. */
+    private static final int MAX_CONNECTING = 8;
+
+    /** Below the minutes after which load balancers forget a connection, and above the time between the heartbeats of most leases. */
+    private static final int MAX_IDLE_SECONDS = 90;
 
     private final ProviderSettings settings;
     private final Map<String, String> options = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -88,7 +94,10 @@ final class MongoUri {
         Integer pool = parsed.getMaxConnectionPoolSize();
         MongoClientSettings.Builder client = MongoClientSettings.builder()
                 .applicationName("leasehold")
-                .applyToConnectionPoolSettings(connections -> connections.maxConnecting(MAX_CONNECTING))
+                .applyToConnectionPoolSettings(connections -> connections
+                        .maxConnecting(MAX_CONNECTING)
+                        .maxSize(POOL)
+                        .maxConnectionIdleTime(MAX_IDLE_SECONDS, TimeUnit.SECONDS))
                 .applyConnectionString(parsed)
                 .applyToSslSettings(tls::applyTo)
                 .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(1, TimeUnit.DAYS))

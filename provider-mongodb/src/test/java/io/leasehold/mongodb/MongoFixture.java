@@ -1,5 +1,8 @@
 package io.leasehold.mongodb;
 
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
@@ -153,6 +156,23 @@ final class MongoFixture implements LeaseProviderFixture {
             case FOREIGN -> "{\"somebody\": \"else's\"}";
             case NEWER_SCHEMA -> json.replace("\"schema\":1", "\"schema\":99");
         });
+    }
+
+    @Override
+    public AutoCloseable blockKey(String key) {
+        if (!servers.run(servers.primary(), "{hello: 1}").containsKey("setName")) {
+            throw new Untested("a single server has no transactions");
+        }
+        MongoClient console = MongoClients.create(servers.uri());
+        ClientSession session = console.startSession();
+        session.startTransaction();
+        console.getDatabase(servers.database().getName())
+                .getCollection("leasehold")
+                .deleteOne(session, new Document("_id", key));
+        return () -> {
+            session.close();
+            console.close();
+        };
     }
 
     @Override

@@ -87,6 +87,7 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
             .minimumTtl(Duration.ofMillis(50))
             .waiting(WaitBound.of(Duration.ofMillis(500)), WaitBound.of(Duration.ofSeconds(1)), 2)
             .createFirst()
+            .maxConcurrentRequests(1024)
             .repeatAfter(error -> error instanceof LeaseOutcomeUnknownException && !Failure.isAnswer(error.getCause()))
             .build();
 
@@ -295,12 +296,13 @@ public sealed class RedisProviderFactory extends RecordStoreFactory {
                 .reconnectDelay(() ->
                         Delay.equalJitter(Duration.ofMillis(5), Duration.ofMillis(500), 10, TimeUnit.MILLISECONDS));
         names.ifPresent(configured::addressResolverGroup);
-        tls.ifPresent(own -> configured.nettyCustomizer(new NettyCustomizer() {
+        configured.nettyCustomizer(new NettyCustomizer() {
             @Override
             public void afterChannelInitialized(Channel channel) {
-                encrypt(channel, own);
+                tls.ifPresent(own -> encrypt(channel, own));
+                channel.pipeline().addFirst(new AnyAddress());
             }
-        }));
+        });
         ClientResources resources = configured.build();
         Consumer<AbstractRedisClient> end = client -> {
             names.ifPresent(AddressResolverGroup::close);

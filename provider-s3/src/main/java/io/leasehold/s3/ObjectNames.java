@@ -24,6 +24,15 @@ record ObjectNames(String folder, boolean isRedDb) {
         return folder + name + SUFFIX;
     }
 
+    /** How the objects of all keys with that prefix begin. RedDB's names may have characters that a server refuses in a prefix. */
+    List<String> prefixes(String prefix) {
+        return isRedDb
+                ? List.of(folder + prefix.replaceFirst("(?s)[^\\w-].*", ""))
+                : KeyNames.prefixes(prefix).stream()
+                        .map(start -> folder + LONG_PART.matcher(start).replaceAll("$0/"))
+                        .toList();
+    }
+
     /** The keys whose text begins with the prefix. Leaves out objects that are no records. */
     List<String> keys(Collection<String> objects, String prefix) {
         List<String> names = objects.stream()

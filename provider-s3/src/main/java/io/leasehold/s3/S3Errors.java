@@ -40,6 +40,13 @@ final class S3Errors {
         return isTurnedAway(error) || (Causes.include(error, IOException.class) && !Causes.isUnreachable(error));
     }
 
+    /** The error of the SDK that a refusal was made of, or else the error itself. */
+    static RuntimeException ofSdk(RuntimeException error) {
+        return error instanceof LeaseUnavailableException && error.getCause() instanceof S3Exception answer
+                ? answer
+                : error;
+    }
+
     static boolean isNotImplemented(S3Exception answer) {
         return answer.statusCode() == NOT_IMPLEMENTED;
     }

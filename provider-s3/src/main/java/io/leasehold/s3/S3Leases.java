@@ -36,6 +36,6 @@ public final class S3Leases implements ProviderBuilder {
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
         return LinkageErrors.whileOpening(
-                () -> new S3ProviderFactory(unused -> client).create(ProviderSettings.parse(uri), context));
+                () -> new S3ProviderFactory(unused -> client, false).create(ProviderSettings.parse(uri), context));
     }
 }

@@ -50,6 +50,7 @@ public final class S3ProviderFactory extends RecordStoreFactory {
     private static final Duration NEVER_BEFORE_THE_CALL = Duration.ofHours(1);
 
     private final Function<ProviderSettings, S3Client> clients;
+    private final boolean isOwnClient;
 
     /** Whether the client deletes records. */
     enum Forgetting {
@@ -59,10 +60,10 @@ public final class S3ProviderFactory extends RecordStoreFactory {
 
     /** For {@link java.util.ServiceLoader}. */
     public S3ProviderFactory() {
-        this(S3ProviderFactory::open);
+        this(S3ProviderFactory::open, true);
     }
 
-    S3ProviderFactory(Function<ProviderSettings, S3Client> clients) {
+    S3ProviderFactory(Function<ProviderSettings, S3Client> clients, boolean isOwnClient) {
         super(
                 "s3",
                 StoreFeatures.builder()
@@ -71,9 +72,11 @@ public final class S3ProviderFactory extends RecordStoreFactory {
                                 Capability.SURVIVES_POWER_LOSS,
                                 Capability.SURVIVES_FAILOVER,
                                 Capability.FORGETS_KEYS)
-                        .repeatAfter(error -> error instanceof RuntimeException known && S3Errors.isPassing(known))
+                        .repeatAfter(error ->
+                                error instanceof RuntimeException known && S3Errors.isPassing(S3Errors.ofSdk(known)))
                         .build());
         this.clients = clients;
+        this.isOwnClient = isOwnClient;
     }
 
     /**
@@ -95,7 +98,8 @@ public final class S3ProviderFactory extends RecordStoreFactory {
         String folder = settings.path().replaceAll("^/+|/+$", "");
         Optional<Duration> redDbTtl = Optional.of(settings.get(REDDB_TTL)).filter(ttl -> !ttl.isZero());
         S3RecordStore store = new S3RecordStore(
-                clients.apply(settings),
+                () -> clients.apply(settings),
+                isOwnClient,
                 settings.hosts().get(0),
                 (folder.isEmpty() ? "leases" : folder) + "/",
                 redDbTtl,

@@ -1,5 +1,7 @@
 package io.leasehold.s3;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcessFixture;
@@ -33,6 +35,12 @@ final class S3Fixture extends StoreFixture implements ServerProcessFixture {
     @Override
     public FaultProxy proxy() {
         return proxy;
+    }
+
+    @Override
+    public AutoCloseable blockKey(String key) {
+        proxy.silenceAt(request -> new String(request, UTF_8).contains("blocked"));
+        return proxy::heal;
     }
 
     @Override

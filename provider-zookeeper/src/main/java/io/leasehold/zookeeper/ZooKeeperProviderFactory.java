@@ -80,6 +80,7 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
                     Capability.PUSH_WATCH,
                     Capability.FORGETS_KEYS)
             .waiting(SECOND, SECOND, READS_PER_TTL)
+            .maxConcurrentRequests(512)
             .repeatAfter(
                     LeaseOutcomeUnknownException.class
                             ::isInstance) // the store repeats all else, in the next session too

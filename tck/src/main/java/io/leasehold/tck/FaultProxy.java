@@ -70,6 +70,7 @@ public final class FaultProxy implements AutoCloseable {
     private final List<ChosenMessage> chosen = new ArrayList<>();
     private final List<ChosenMessage> held = new ArrayList<>();
     private @Nullable Duration pausePerByte;
+    private Predicate<byte[]> silencing = request -> false;
     private boolean refusing;
     private long accepted;
     private long refused;
@@ -120,6 +121,23 @@ public final class FaultProxy implements AutoCloseable {
         open.forEach(Connection::reset);
     }
 
+    /**
+     * Lets every open connection lead nowhere from now on, as after the restart of a NAT gateway. Neither side is told, and {@link #heal()} does not bring
+     * them back. New connections work.
+     */
+    public void silenceOpenConnections() {
+        open.forEach(connection -> connection.isSilent = true);
+    }
+
+    /** Lets each connection lead nowhere from the first request on that matches, until {@link #heal()}. */
+    public synchronized void silenceAt(Predicate<byte[]> request) {
+        silencing = request;
+    }
+
+    private synchronized boolean silences(byte[] request) {
+        return silencing.test(request);
+    }
+
     /** Delays every byte of a direction by a random time between two limits; the order stays, and delays do not add up. */
     public synchronized void delay(Direction direction, Duration least, Duration most) {
         if (least.isNegative() || most.compareTo(least) < 0) {
@@ -152,6 +170,7 @@ public final class FaultProxy implements AutoCloseable {
     /** Ends every fault that lasts, delivers what was held, and forgets choices that met no message. */
     public synchronized void heal() {
         refusing = false;
+        silencing = request -> false;
         cut.clear();
         delays.clear();
         pausePerByte = null;
@@ -248,6 +267,7 @@ public final class FaultProxy implements AutoCloseable {
         private final List<Thread> threads = new CopyOnWriteArrayList<>();
         private final AtomicInteger openDirections = new AtomicInteger(Direction.values().length);
         private volatile boolean isReset;
+        private volatile boolean isSilent;
 
         Connection(Socket client) {
             this.client = client;
@@ -301,12 +321,18 @@ public final class FaultProxy implements AutoCloseable {
                 pass(direction, waiting, arrivals, to);
             }
             awaitPassage(direction);
-            to.shutdownOutput();
+            if (!isSilent || direction == Direction.TO_SERVER) { // the server would keep it for later tests
+                to.shutdownOutput();
+            }
             ended();
         }
 
         private void pass(Direction direction, byte[] message, Arrivals arrivals, Socket to)
                 throws IOException, InterruptedException {
+            if (isSilent || (direction == Direction.TO_SERVER && silences(message))) {
+                isSilent = true;
+                return;
+            }
             ChosenMessage choice = choiceOf(direction, message);
             if (choice != null) {
                 if (choice.isDropped) {

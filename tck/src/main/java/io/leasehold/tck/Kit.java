@@ -7,6 +7,7 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseListener;
+import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.history.Actor;
@@ -81,6 +82,11 @@ final class Kit implements AutoCloseable {
         /** How long work in the background may take: a notification, or the end of threads after everything was closed. */
         Duration backgroundTimeout() {
             return Duration.ofSeconds(15);
+        }
+
+        /** The ttl of the rules that watch a busy client in real time. */
+        Duration usualTtl() {
+            return LeaseSpec.DEFAULT_TTL;
         }
 
         /** The clock of the engine. */

@@ -125,6 +125,16 @@ public interface LeaseProviderFixture extends AutoCloseable {
         throw new Untested("the fixture cannot damage a record");
     }
 
+    /**
+     * Lets the writes of one used key hang, as an open transaction does that has changed its row. Other keys stay as they are.
+     *
+     * @param key ends in {@code blocked}, which no other key of the test has in it
+     * @return ends the block
+     */
+    default AutoCloseable blockKey(String key) throws Exception {
+        throw new Untested("the fixture cannot block one key");
+    }
+
     /** Sets the stored generation of a key to its maximum. The key was used and is free. */
     default void exhaustGeneration(String key) {
         throw new Untested("the fixture cannot set a generation");

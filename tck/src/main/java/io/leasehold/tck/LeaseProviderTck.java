@@ -43,6 +43,7 @@ public abstract class LeaseProviderTck
                 ProgressRules,
                 FaultRules,
                 AvailabilityRules,
+                OverloadRules,
                 LeakRules,
                 BadInputRules,
                 CapabilityRules,

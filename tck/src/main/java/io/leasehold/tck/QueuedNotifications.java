@@ -11,6 +11,7 @@ import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Turns a provider's notifications into tasks of the virtual clock. The thread that advances the clock runs them, so
@@ -89,6 +90,11 @@ final class QueuedNotifications implements WriteLeaseProvider {
     @Override
     public ProviderTraits traits() {
         return provider.traits();
+    }
+
+    @Override
+    public OptionalInt maxConcurrentRequests() {
+        return provider.maxConcurrentRequests();
     }
 
     @Override

@@ -148,6 +148,27 @@ enum BrokenNetwork implements Mutant {
         }
     },
 
+    DECLARES_TOO_MUCH(Catch.by("10.11", "during a flood of calls")) {
+        @Override
+        public LeaseProviderFixture fixture() {
+            return new PooledFixture(PooledFixture.Flaw.DECLARES_TOO_MUCH);
+        }
+    },
+
+    KEEPS_DEAD_CONNECTIONS(Catch.by("10.12", "gone silent")) {
+        @Override
+        public LeaseProviderFixture fixture() {
+            return new PooledFixture(PooledFixture.Flaw.KEEPS_DEAD_CONNECTIONS);
+        }
+    },
+
+    ABANDONED_REQUESTS_KEEP_THEIR_PLACES(Catch.by("10.13", "beside a blocked key")) {
+        @Override
+        public LeaseProviderFixture fixture() {
+            return new PooledFixture(PooledFixture.Flaw.ABANDONED_REQUESTS_KEEP_THEIR_PLACES);
+        }
+    },
+
     ASKS_THE_MEMBERS_IN_TURN(Catch.by("10.9", "8 new keys in a row while member-0 is isolated")) {
         @Override
         public MemoryBackEnd backEnd(LeaseClock clock) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.history.HistoryChecker;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,21 @@ class BrokenProvidersTest {
     @MethodSource("mutants")
     void isCaughtByTestsThatRunInParallel(Mutant mutant) {
         Trial.of(ParallelBrokenTck.class, mutant, mutant.expected().rules()).requireCaught(mutant);
+    }
+
+    /** The control for the three pools that are broken on purpose. */
+    @Test
+    @Tag("slow")
+    void aPoolWithoutAFlawKeepsTheRulesOfOverload() {
+        Broken flawless = new Broken() {
+            @Override
+            public LeaseProviderFixture fixture() {
+                return new PooledFixture(PooledFixture.Flaw.NONE);
+            }
+        };
+
+        assertThat(Trial.of(flawless, Set.of("10.11", "10.12", "10.13")).messages())
+                .isEmpty();
     }
 
     static List<Mutant> shownByRandomRuns() {

@@ -34,6 +34,11 @@ class BrokenTck extends LeaseProviderTck {
             }
 
             @Override
+            Duration usualTtl() {
+                return Duration.ofSeconds(3);
+            }
+
+            @Override
             Duration backgroundTimeout() {
                 return Duration.ofSeconds(2);
             }

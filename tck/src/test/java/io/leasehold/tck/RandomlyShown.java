@@ -61,6 +61,11 @@ final class RandomlyShown {
                 BrokenEngine.BELIEVES_UNTIL_THE_RELEASE_IS_ANSWERED,
                 BrokenRaces.INTERRUPT_WITHOUT_CLEAN_UP);
         never(
+                "no: a run has no pool of connections",
+                BrokenNetwork.DECLARES_TOO_MUCH,
+                BrokenNetwork.KEEPS_DEAD_CONNECTIONS,
+                BrokenNetwork.ABANDONED_REQUESTS_KEEP_THEIR_PLACES);
+        never(
                 "no: a run is too short",
                 BrokenBackEnd.COUNTER_OF_ONE_BYTE,
                 BrokenBackEnd.COUNTER_WITH_A_TTL,

@@ -26,6 +26,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 
@@ -248,6 +249,11 @@ public sealed class FlakyProvider implements WriteLeaseProvider permits Scripted
     @Override
     public ProviderTraits traits() {
         return provider.traits();
+    }
+
+    @Override
+    public OptionalInt maxConcurrentRequests() {
+        return provider.maxConcurrentRequests();
     }
 
     @Override

@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@code leasehold.lease.headroom}: how many seconds of the lease were left when a heartbeat was confirmed. It
  * falls before a lease is lost. Percentile 0 is the minimum of the last
  * minutes</td><td>summary</td><td>{@code lease.key}</td></tr>
+ * <tr><td>{@code leasehold.calls.queued}: see {@link LeaseClient#queuedCalls}</td><td>gauge</td><td></td></tr>
  * <tr><td>{@code leasehold.leader}: 1 if this process leads, for each election that was {@linkplain #add added}</td><td>gauge</td>
  *     <td>{@code lease.key}</td></tr>
  * <tr><td>{@code leasehold.gate.refused}: writes that would have done damage, for each {@linkplain #count gate}</td><td>counter</td>
@@ -88,6 +89,9 @@ public final class LeaseholdMetrics implements MeterBinder {
         registries.add(registry);
         elections.forEach(election -> gauge(election, registry));
         client.listen(new Meters(registry));
+        Gauge.builder("leasehold.calls.queued", client, LeaseClient::queuedCalls)
+                .description("Calls that wait because the store has as many as it takes")
+                .register(registry);
     }
 
     /**

@@ -214,6 +214,11 @@ public final class ObservedLeaseClient implements LeaseClient {
     }
 
     @Override
+    public int queuedCalls() {
+        return client.queuedCalls();
+    }
+
+    @Override
     public void keepLeasesAtShutdown() {
         client.keepLeasesAtShutdown();
     }

@@ -1,10 +1,14 @@
 package io.leasehold.azure.blob;
 
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.manifest.ManifestStore;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Finds what an operator should change, with no more rights than a client has.
@@ -16,15 +20,38 @@ record Advice(Container container, Blobs blobs, String probe, boolean createsCon
     private static final Duration NOTICE_OF_EXPIRY = Duration.ofDays(14);
 
     List<String> find(Duration timeout) throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
         List<String> advice = onSettings();
         try {
             blobs.properties(probe, timeout).ifPresent(blob -> advice.addAll(onBlobs(blob)));
+            if (hasSoftDelete(deadline)) {
+                advice.add(
+                        "Soft delete is on, so each heartbeat leaves a hidden copy, which costs money and makes lists slow. Keep the leases in an account without soft delete for blobs.");
+            }
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
             advice.add("The account could not be examined: " + e.getMessage());
         }
         return advice;
+    }
+
+    /** Only the answer to a deletion tells this without a right for the whole account. False if this client may not delete. */
+    private boolean hasSoftDelete(Deadline deadline) throws Exception {
+        String blob = probe + "-of-deletions";
+        try {
+            Optional<String> version = blobs.put(blob, ManifestStore.ABSENT, new byte[0], deadline.left());
+            if (version.isEmpty()) {
+                version = blobs.properties(blob, deadline.left()).map(Answer::version);
+            }
+            return version.isPresent()
+                    && blobs.deletion(blob, version.get(), deadline.left())
+                            .filter(answer ->
+                                    answer.header("x-ms-delete-type-permanent").equals("false"))
+                            .isPresent();
+        } catch (LeaseUnavailableException e) {
+            return false;
+        }
     }
 
     private List<String> onSettings() {

@@ -62,7 +62,7 @@ record Answer(String what, int status, HttpHeaders headers, byte[] body) {
     }
 
     private RequestException.Kind kind() {
-        if (status == TOO_MANY_REQUESTS || code().equals("ServerBusy")) {
+        if (status == TOO_MANY_REQUESTS || code().equals("ServerBusy") || code().equals("BlobModifiedWhileReading")) {
             return RequestException.Kind.THROTTLED;
         } else if (code().equals("ContainerNotFound")) {
             return RequestException.Kind.NO_CONTAINER;

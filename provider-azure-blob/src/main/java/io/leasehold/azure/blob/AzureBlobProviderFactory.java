@@ -44,6 +44,7 @@ public final class AzureBlobProviderFactory extends RecordStoreFactory {
                                 Capability.SURVIVES_POWER_LOSS,
                                 Capability.SURVIVES_FAILOVER,
                                 Capability.FORGETS_KEYS)
+                        .maxConcurrentRequests(64)
                         .repeatAfter(RequestException::isPassing)
                         .build());
         this.containers = containers;
@@ -57,6 +58,7 @@ public final class AzureBlobProviderFactory extends RecordStoreFactory {
         Blobs blobs = new Blobs(container);
         try {
             new ConditionProbe(blobs, names.probe(), settings.get(CONNECT_TIMEOUT)).run(mayCreate);
+            blobs.probeWith(names.probe());
             return new AzureBlobRecordStore(
                     blobs,
                     names,

@@ -7,14 +7,17 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.BlockingRequests;
+import io.leasehold.recordstore.spi.KeyNames;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -49,7 +52,7 @@ final class AzureBlobRecordStore implements RecordStore {
 
     @Override
     public Optional<Stored> read(String key, Duration timeout) throws Exception {
-        return blobs.get(names.of(key), RecordCodec.MAX_BYTES, timeout)
+        return blobs.getOnce(names.of(key), RecordCodec.MAX_BYTES, timeout)
                 .map(blob -> new Stored(decode(key, blob.bytes()), new Version(blob.version())));
     }
 
@@ -68,7 +71,12 @@ final class AzureBlobRecordStore implements RecordStore {
 
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
-        return blobs.put(names.of(key), expected.text(), RecordCodec.encode(record), timeout)
+        return blobs.put(
+                        names.of(key),
+                        expected.text(),
+                        RecordCodec.encode(record),
+                        new Write(key, expected, record).isHeartbeat(),
+                        timeout)
                 .map(version -> Written.as(new Version(version)))
                 .orElse(Written.REFUSED);
     }
@@ -102,22 +110,25 @@ final class AzureBlobRecordStore implements RecordStore {
         private final String prefix;
         private final Supplier<Duration> timeouts;
         private String marker = "";
-        private boolean isOver;
+        private final Queue<String> starts;
 
         private Listing(String prefix, Supplier<Duration> timeouts) {
             this.prefix = prefix;
             this.timeouts = timeouts;
+            this.starts = new ArrayDeque<>(KeyNames.prefixes(prefix));
         }
 
         @Override
         public Optional<List<String>> next() throws Exception {
-            if (isOver) {
+            if (starts.isEmpty()) {
                 return Optional.empty();
             }
             try {
-                ListPage page = blobs.list(names.folder(), marker, timeouts.get());
+                ListPage page = blobs.list(names.folder() + starts.element(), marker, timeouts.get());
                 marker = page.nextMarker();
-                isOver = marker.isEmpty();
+                if (marker.isEmpty()) {
+                    starts.remove();
+                }
                 return Optional.of(names.keys(page.names(), prefix));
             } catch (RequestException e) {
                 throw e.asUnavailable();

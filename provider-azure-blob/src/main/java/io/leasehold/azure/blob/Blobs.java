@@ -5,12 +5,14 @@ import com.azure.core.http.HttpMethod;
 import com.azure.core.http.HttpRequest;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.manifest.ManifestStore;
-import io.leasehold.recordstore.spi.BlockingRequests;
+import io.leasehold.recordstore.spi.ReconnectingClient;
 import io.leasehold.recordstore.spi.Retries;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The requests for the blobs of one container. Leases and manifests share them. Each call ends at its timeout or at an interrupt. Thread-safe. */
@@ -19,10 +21,30 @@ final class Blobs implements AutoCloseable {
     private static final int PAGE_SIZE = 1000;
 
     private final Container container;
-    private final BlockingRequests requests = new BlockingRequests("leasehold-azure-blob");
+    private final ReconnectingClient<SocketTransport> clients;
 
     Blobs(Container container) {
         this.container = container;
+        this.clients = new ReconnectingClient<>(
+                "leasehold-azure-blob",
+                () -> container
+                        .transport()
+                        .map(SocketTransport::withNewConnections)
+                        .orElseGet(() -> new SocketTransport(null)),
+                SocketTransport::close);
+    }
+
+    /** From now on, connections of our own are replaced if they go silent. */
+    void probeWith(String blob) {
+        if (container.transport().isPresent()) {
+            clients.probeWith((via, timeout) -> Delivery.send(
+                    container.pipeline(),
+                    via,
+                    container.toBlob(
+                            HttpMethod.HEAD, blob, container.encryption().ofReads()),
+                    "read " + url(blob),
+                    timeout));
+        }
     }
 
     String url(String blob) {
@@ -31,18 +53,21 @@ final class Blobs implements AutoCloseable {
 
     /** Reads bytes and version in one request. Of a blob that is too long, it reads one byte more than the maximum. */
     Optional<ManifestStore.Stored> get(String blob, int maxBytes, Duration timeout) throws Exception {
-        return harmless(timeout, left -> {
-            HttpRequest request = container
-                    .toBlob(HttpMethod.GET, blob, container.encryption().ofReads())
-                    .setHeader(HttpHeaderName.fromString("x-ms-range"), "bytes=0-" + maxBytes);
-            Answer answer = send(request, "read", blob, left);
-            if (answer.status() == Answer.RANGE_NOT_SATISFIABLE) {
-                return head(blob, left).map(Blobs::emptyBlob);
-            }
-            return answer.isBlobMissing()
-                    ? Optional.empty()
-                    : Optional.of(new ManifestStore.Stored(answer.body(), answer.version()));
-        });
+        return harmless(timeout, left -> getOnce(blob, maxBytes, left));
+    }
+
+    /** For records, whose reads the provider repeats. */
+    Optional<ManifestStore.Stored> getOnce(String blob, int maxBytes, Duration left) throws InterruptedException {
+        HttpRequest request = container
+                .toBlob(HttpMethod.GET, blob, container.encryption().ofReads())
+                .setHeader(HttpHeaderName.fromString("x-ms-range"), "bytes=0-" + maxBytes);
+        Answer answer = send(request, "read", blob, left);
+        if (answer.status() == Answer.RANGE_NOT_SATISFIABLE) {
+            return head(blob, left).map(Blobs::emptyBlob);
+        }
+        return answer.isBlobMissing()
+                ? Optional.empty()
+                : Optional.of(new ManifestStore.Stored(answer.body(), answer.version()));
     }
 
     private static ManifestStore.Stored emptyBlob(Answer properties) {
@@ -59,7 +84,7 @@ final class Blobs implements AutoCloseable {
         return harmless(timeout, left -> head(blob, left));
     }
 
-    private Optional<Answer> head(String blob, Duration left) {
+    private Optional<Answer> head(String blob, Duration left) throws InterruptedException {
         Answer answer = send(
                 container.toBlob(HttpMethod.HEAD, blob, container.encryption().ofReads()), "read", blob, left);
         return answer.isBlobMissing() ? Optional.empty() : Optional.of(answer.requireSuccess());
@@ -71,31 +96,37 @@ final class Blobs implements AutoCloseable {
      * @param expected empty to create the blob
      */
     Optional<String> put(String blob, String expected, byte[] bytes, Duration timeout) throws Exception {
-        AtomicInteger tries = new AtomicInteger();
-        return requests.send(
-                timeout,
-                () -> Retries.within(
-                        timeout,
-                        error -> RequestException.is(RequestException.Kind.THROTTLED, error),
-                        left -> tries.incrementAndGet() == 1
-                                ? putOnce(blob, expected, bytes, left)
-                                : Optional.of(putAgain(blob, expected, bytes, left))));
+        return put(blob, expected, bytes, false, timeout);
     }
 
-    private Optional<String> putOnce(String blob, String expected, byte[] bytes, Duration left) {
+    Optional<String> put(String blob, String expected, byte[] bytes, boolean isHeartbeat, Duration timeout)
+            throws InterruptedException {
+        AtomicInteger tries = new AtomicInteger();
+        return Retries.within(
+                timeout,
+                error -> RequestException.is(RequestException.Kind.THROTTLED, error),
+                left -> tries.incrementAndGet() == 1
+                        ? putOnce(blob, expected, bytes, isHeartbeat, left)
+                        : Optional.of(putAgain(blob, expected, bytes, isHeartbeat, left)));
+    }
+
+    private Optional<String> putOnce(String blob, String expected, byte[] bytes, boolean isHeartbeat, Duration left)
+            throws InterruptedException {
         Map<String, String> headers = new HashMap<>(container.encryption().ofWrites());
         headers.putAll(condition(expected));
         headers.put("x-ms-blob-type", "BlockBlob");
         headers.put("Content-Type", "application/octet-stream");
-        Answer answer = send(container.toBlob(HttpMethod.PUT, blob, headers).setBody(bytes), "write", blob, left);
+        Answer answer =
+                send(container.toBlob(HttpMethod.PUT, blob, headers).setBody(bytes), "write", blob, isHeartbeat, left);
         return answer.isOtherVersion() ? Optional.empty() : Optional.of(answer.version());
     }
 
     /** Only a success proves that the throttled write was not applied. After any other answer, the outcome is unknown. */
-    private String putAgain(String blob, String expected, byte[] bytes, Duration left) {
+    private String putAgain(String blob, String expected, byte[] bytes, boolean isHeartbeat, Duration left)
+            throws InterruptedException {
         String unknown = "a throttled write of " + url(blob) + " may have been applied: ";
         try {
-            return putOnce(blob, expected, bytes, left)
+            return putOnce(blob, expected, bytes, isHeartbeat, left)
                     .orElseThrow(() -> new RequestException(
                             RequestException.Kind.PASSING, unknown + "the blob has changed", null));
         } catch (LeaseUnavailableException e) {
@@ -105,16 +136,13 @@ final class Blobs implements AutoCloseable {
 
     /** Returns false if the blob has another version than expected. */
     boolean delete(String blob, String expected, Duration timeout) throws Exception {
-        return !expected.isEmpty()
-                && requests.send(timeout, () -> {
-                    Answer answer = send(
-                            container.toBlob(HttpMethod.DELETE, blob, condition(expected)), "delete", blob, timeout);
-                    if (answer.isOtherVersion()) {
-                        return false;
-                    }
-                    answer.requireSuccess();
-                    return true;
-                });
+        return !expected.isEmpty() && deletion(blob, expected, timeout).isPresent();
+    }
+
+    /** Azure's answer to a deletion; empty if the blob has another version than expected. */
+    Optional<Answer> deletion(String blob, String expected, Duration timeout) throws InterruptedException {
+        Answer answer = send(container.toBlob(HttpMethod.DELETE, blob, condition(expected)), "delete", blob, timeout);
+        return answer.isOtherVersion() ? Optional.empty() : Optional.of(answer.requireSuccess());
     }
 
     private static Map<String, String> condition(String expected) {
@@ -136,17 +164,33 @@ final class Blobs implements AutoCloseable {
         });
     }
 
-    private <A> A harmless(Duration timeout, Retries.Request<A> request) throws Exception {
-        return requests.send(timeout, () -> Retries.within(timeout, RequestException::isPassing, request));
+    private static <A> A harmless(Duration timeout, Retries.Request<A> request) throws Exception {
+        return Retries.within(timeout, RequestException::isPassing, request);
     }
 
-    private Answer send(HttpRequest request, String verb, String blob, Duration left) {
-        return Delivery.send(container.pipeline(), request, verb + " " + url(blob), left);
+    private Answer send(HttpRequest request, String verb, String blob, Duration left) throws InterruptedException {
+        return send(request, verb, blob, false, left);
+    }
+
+    private Answer send(HttpRequest request, String verb, String blob, boolean isHeartbeat, Duration left)
+            throws InterruptedException {
+        String what = verb + " " + url(blob);
+        try {
+            return clients.start(
+                            left, (via, timeout) -> Delivery.send(container.pipeline(), via, request, what, timeout))
+                    .await(isHeartbeat);
+        } catch (TimeoutException | UncheckedIOException e) {
+            throw new RequestException(RequestException.Kind.PASSING, "cannot " + what + ": " + e.getMessage(), e);
+        } catch (InterruptedException | RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new RequestException(RequestException.Kind.LASTING, "cannot " + what + ": " + e, e);
+        }
     }
 
     @Override
     public void close() {
-        requests.close();
+        clients.close();
         container.closing().run();
     }
 }

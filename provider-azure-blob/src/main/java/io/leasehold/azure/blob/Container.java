@@ -10,6 +10,7 @@ import com.azure.core.http.HttpRequest;
 import io.leasehold.UnsafeBackendException;
 import java.net.URLEncoder;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  * @param endpoint of the account, without credentials and without a slash at its end
  * @param pipeline of the SDK; it authorizes requests, and ends in {@link Delivery#guard}
  * @param sasExpiry tells {@link Login#expiry}
+ * @param transport ends the pipeline; empty if the application's HTTP client does
  * @param closing ends what was opened for the pipeline
  */
 record Container(
@@ -26,6 +28,7 @@ record Container(
         HttpPipeline pipeline,
         Encryption encryption,
         Supplier<String> sasExpiry,
+        Optional<SocketTransport> transport,
         Runnable closing) {
 
     /** Every cloud and the emulator know it. The SDK's newest version reaches some of them months later. */

@@ -1,6 +1,5 @@
 package io.leasehold.azure.blob;
 
-import com.azure.core.http.HttpClient;
 import com.azure.core.http.HttpPipeline;
 import com.azure.core.http.HttpPipelineBuilder;
 import com.azure.core.http.policy.AddDatePolicy;
@@ -17,6 +16,7 @@ import io.leasehold.spi.DaemonThreads;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
@@ -55,6 +55,7 @@ final class Containers {
                 pipeline,
                 encryptionOf(client),
                 () -> "",
+                Optional.empty(),
                 () -> {});
     }
 
@@ -111,7 +112,8 @@ final class Containers {
         return settings.sslContext().isPresent() || !settings.get(Tls.CA).isEmpty();
     }
 
-    private static Container connect(ProviderSettings settings, RenewedLogin login, HttpClient http, Runnable closing) {
+    private static Container connect(
+            ProviderSettings settings, RenewedLogin login, SocketTransport http, Runnable closing) {
         Location location = Location.of(settings);
         location.requireAccount(login.current().account(), login.current().source());
         String endpoint = endpoint(settings, location, login.current());
@@ -131,6 +133,7 @@ final class Containers {
                 pipeline,
                 Container.Encryption.OF_THE_ACCOUNT,
                 () -> login.current().expiry(),
+                Optional.of(http),
                 closing);
     }
 

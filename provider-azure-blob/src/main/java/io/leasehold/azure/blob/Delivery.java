@@ -30,14 +30,17 @@ final class Delivery {
     /**
      * Blocks until the whole answer is there.
      *
+     * @param via has the connections, unless the pipeline ends in the application's HTTP client
      * @param what the request does, as in "read URL"
      * @throws LeaseUnavailableException if it is a write that was not sent, and cannot be sent any more
      * @throws RequestException if there is no answer that can be trusted
      */
-    static Answer send(HttpPipeline pipeline, HttpRequest request, String what, Duration timeout) {
+    static Answer send(HttpPipeline pipeline, SocketTransport via, HttpRequest request, String what, Duration timeout) {
         Delivery delivery = new Delivery();
         boolean isWrite = hasBody(request);
-        Context context = new Context(Delivery.class, delivery).addData(SocketTransport.TIMEOUT, timeout);
+        Context context = new Context(Delivery.class, delivery)
+                .addData(SocketTransport.TIMEOUT, timeout)
+                .addData(SocketTransport.VIA, via);
         try (HttpResponse response = pipeline.sendSync(request, context)) {
             if (delivery.bodyReads.get() > 1) {
                 throw repeated();

@@ -59,7 +59,7 @@ record Login(String source, String account, String endpoint, HttpPipelinePolicy 
         return new Login(
                 source,
                 accountOf(text),
-                "",
+                accountOf(text).isEmpty() ? "" : text.replaceFirst("(?s)https?://([^/?]+).*", "https://$1"),
                 new AzureSasCredentialPolicy(new AzureSasCredential(sas), false),
                 expiry.find() ? expiry.group(1) : "");
     }

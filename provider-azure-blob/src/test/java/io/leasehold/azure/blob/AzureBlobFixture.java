@@ -43,6 +43,12 @@ final class AzureBlobFixture extends StoreFixture implements ServerProcessFixtur
     }
 
     @Override
+    public AutoCloseable blockKey(String key) {
+        proxy.silenceAt(request -> new String(request, UTF_8).contains("blocked"));
+        return proxy::heal;
+    }
+
+    @Override
     public int leftBehind() {
         return proxy.openConnections();
     }

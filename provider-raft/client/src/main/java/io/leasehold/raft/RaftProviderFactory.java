@@ -46,6 +46,7 @@ public final class RaftProviderFactory extends RecordStoreFactory {
     @Internal
     public static StoreFeatures features() {
         return StoreFeatures.builder()
+                .maxConcurrentRequests(512)
                 .capabilities(
                         Capability.SURVIVES_RESTART,
                         Capability.SURVIVES_POWER_LOSS,

@@ -77,6 +77,20 @@ public final class KeyNames {
                 .toString();
     }
 
+    /**
+     * Tells how the names of all keys with a prefix begin, so that a list can ask the server for these alone. Very long keys have names of another form,
+     * which is why there can be two beginnings. No name has both. Filter what is listed with {@link #keys}.
+     */
+    public static List<String> prefixes(String prefix) {
+        boolean endsWithinCharacter =
+                !prefix.isEmpty() && Character.isHighSurrogate(prefix.charAt(prefix.length() - 1));
+        String name = of(endsWithinCharacter ? prefix.substring(0, prefix.length() - 1) : prefix);
+        if (name.isEmpty()) {
+            return List.of("");
+        }
+        return name.startsWith(COMPACT) ? List.of(COMPACT) : List.of(name, COMPACT);
+    }
+
     private static byte[] sha256(String key) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(key.getBytes(UTF_8));

@@ -3,13 +3,15 @@ package io.leasehold.recordstore.spi;
 import io.leasehold.LeaseClock;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
+import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
  * Repeats a request within its caller's timeout while the server says "try again". The pauses grow, and are random so that clients drift apart.
  *
- * <p>A store may repeat a read, and a write that the server has surely not applied. It never repeats a write of a record whose outcome is unknown.
+ * <p>The provider repeats reads of records itself. A store uses this for its opening, for the pages of a list, and for a write that the server has surely
+ * not applied. It never repeats a write of a record whose outcome is unknown.
  */
 public final class Retries {
 
@@ -35,14 +37,20 @@ public final class Retries {
     public static <A> A within(Duration timeout, Predicate<RuntimeException> mayRepeat, Request<A> request)
             throws InterruptedException {
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
-        Backoff backoff = Backoff.ofRequest();
-        for (Duration left = deadline.timeout(); ; left = deadline.left()) {
+        try {
+            return request.within(deadline.timeout());
+        } catch (RuntimeException first) {
             try {
-                return request.within(left);
-            } catch (RuntimeException e) {
-                if (!mayRepeat.test(e) || !backoff.sleepWithin(deadline)) {
-                    throw e;
-                }
+                return Backoff.ofRequest()
+                        .retry(
+                                first,
+                                deadline,
+                                error -> error instanceof RuntimeException unchecked && mayRepeat.test(unchecked),
+                                () -> request.within(deadline.left()));
+            } catch (InterruptedException | RuntimeException e) {
+                throw e;
+            } catch (Exception e) {
+                throw new UndeclaredThrowableException(e);
             }
         }
     }

@@ -1,13 +1,18 @@
 package io.leasehold.client;
 
+import static org.awaitility.Awaitility.await;
+
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.simulation.ClientCode;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -25,6 +30,23 @@ public final class SimulatedClientCode implements ClientCode {
         RecordStoreProvider.Builder builder =
                 RecordStoreProvider.over(store, context).traits(traits);
         return (createsFirst ? builder.createFirst() : builder).build();
+    }
+
+    @Override
+    public void limit(
+            LeaseClient.Builder client,
+            RecordStore store,
+            ProviderTraits traits,
+            boolean createsFirst,
+            int requests,
+            BiConsumer<CompletableFuture<Void>, Duration> await) {
+        StoreFeatures.Builder features =
+                StoreFeatures.builder().maxConcurrentRequests(requests).repeatAfter(error -> false);
+        ((EngineBuilder) client).blocking = await::accept;
+        client.provider(context -> RecordStoreProvider.over(store, context)
+                .features((createsFirst ? features.createFirst() : features).build())
+                .traits(traits)
+                .build());
     }
 
     @Override

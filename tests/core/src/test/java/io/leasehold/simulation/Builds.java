@@ -43,6 +43,8 @@ final class Builds {
 
     private static final Set<ClientCode> BEFORE_THIRD_RELEASE = ConcurrentHashMap.newKeySet();
 
+    private static final Set<ClientCode> RELEASED = ConcurrentHashMap.newKeySet();
+
     private Builds() {}
 
     /** Today's code with one passage replaced. White space does not count. */
@@ -78,6 +80,7 @@ final class Builds {
     /** The code of a commit, which the clone must have. */
     static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
         ClientCode code = load(checkOut(commit, OWN, directory), directory);
+        RELEASED.add(code);
         if (commit.startsWith(FIRST_RELEASE) || commit.startsWith(SECOND_RELEASE)) {
             BEFORE_THIRD_RELEASE.add(code);
         }
@@ -109,6 +112,10 @@ final class Builds {
     /** The worlds excuse the known faults of that release. Later releases must pass all checks. */
     static boolean isFirstRelease(ClientCode code) {
         return OF_FIRST_RELEASE.contains(code);
+    }
+
+    static boolean isReleased(ClientCode code) {
+        return RELEASED.contains(code);
     }
 
     static boolean isBeforeThirdRelease(ClientCode code) {

@@ -5,6 +5,9 @@ import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -15,6 +18,15 @@ public interface ClientCode {
     LeaseClient.Builder client(RandomGenerator random);
 
     LeaseProvider provider(RecordStore store, ProviderContext context, ProviderTraits traits, boolean createsFirst);
+
+    /** Gives the client a provider that declares so many requests at once, and lets its calls wait in virtual time. Releases cannot do that. */
+    void limit(
+            LeaseClient.Builder client,
+            RecordStore store,
+            ProviderTraits traits,
+            boolean createsFirst,
+            int requests,
+            BiConsumer<CompletableFuture<Void>, Duration> await);
 
     /** Closes a client without blocking. {@code lastStep} gets the last step as soon as that may run. */
     void close(LeaseClient client, Consumer<Runnable> lastStep);

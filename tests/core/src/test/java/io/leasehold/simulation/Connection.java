@@ -9,9 +9,12 @@ import io.leasehold.simulation.Network.Leg;
 import io.leasehold.simulation.Network.Message;
 import io.leasehold.simulation.Scenario.Notifies;
 import io.leasehold.simulation.Server.Row;
+import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +31,8 @@ final class Connection implements RecordStore {
     private final Machine machine;
     private final ServerLife life;
     private final List<Watch> watches = new ArrayList<>();
+    private final Deque<CompletableFuture<Void>> waitingForConnection = new ArrayDeque<>();
+    private int freeConnections = Integer.MAX_VALUE;
     private long highestVersion = 1;
 
     Connection(World world, Machine machine) {
@@ -140,7 +145,38 @@ final class Connection implements RecordStore {
 
     private record Answer<T>(T value, String epoch, long micros, long startMicros) {}
 
+    void limitConnections() {
+        freeConnections = scenario.connections;
+    }
+
+    /** A request keeps its connection until its answer or its timeout. */
     private <T> T call(String what, Duration timeout, Supplier<T> request) throws IOException {
+        Duration left = timeout;
+        if (freeConnections > 0) {
+            freeConnections--;
+        } else {
+            world.count("waits for a connection");
+            Deadline deadline = new Deadline(timeout, machine);
+            CompletableFuture<Void> own = new CompletableFuture<>();
+            waitingForConnection.add(own);
+            machine.await(own, timeout);
+            if (waitingForConnection.removeIf(other -> other == own)) {
+                throw new IOException(what + " got no connection within " + timeout);
+            }
+            left = deadline.left();
+        }
+        try {
+            return send(what, left, request);
+        } finally {
+            if (waitingForConnection.isEmpty()) {
+                freeConnections++;
+            } else {
+                waitingForConnection.remove().complete(null);
+            }
+        }
+    }
+
+    private <T> T send(String what, Duration timeout, Supplier<T> request) throws IOException {
         CompletableFuture<Optional<Answer<T>>> first = new CompletableFuture<>();
         world.time.await(wake -> {
             Consumer<Optional<Answer<T>>> end = answer -> machine.whenAwake(() -> {

@@ -7,6 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Where one process runs. Its clocks have their own rate, its wall clock steps, and its monotonic clock stops in a suspend. It can be paused, cut
@@ -110,6 +112,20 @@ final class Machine implements LeaseClock {
     /** Starts a task that may block, after a delay or at the end of a pause. */
     void task(double delay, Runnable task) {
         time.after(delay, () -> whenAwake(() -> time.start(task)));
+    }
+
+    /** Blocks the calling task until the signal is complete, or for that long. */
+    void await(CompletableFuture<Void> signal, Duration longest) {
+        AtomicBoolean isOver = new AtomicBoolean();
+        time.await(wake -> {
+            Runnable end = () -> whenAwake(() -> {
+                if (!isOver.getAndSet(true)) {
+                    wake.run();
+                }
+            });
+            time.after(VirtualTime.seconds(longest) / rate, end);
+            CompletableFuture<Void> unused = signal.thenRun(() -> time.after(0, end));
+        });
     }
 
     void whenAwake(Runnable action) {

@@ -25,9 +25,26 @@ final class Node {
         Scenario scenario = world.scenario;
         ProviderOpener opener =
                 context -> code.provider(connection, context, scenario.traits(), scenario.refusalsShowRecord);
-        this.client = settings.apply(code.client(world.chance.split()))
-                .provider(opener)
-                .clock(machine)
+        LeaseClient.Builder builder = settings.apply(code.client(world.chance.split()));
+        boolean isLimited = scenario.connections > 0 && !Builds.isReleased(code);
+        if (isLimited) {
+            connection.limitConnections();
+        }
+        if (isLimited && scenario.declaresConnections) {
+            code.limit(
+                    builder,
+                    connection,
+                    scenario.traits(),
+                    scenario.refusalsShowRecord,
+                    scenario.connections,
+                    (signal, longest) -> {
+                        world.count("waits for admission");
+                        machine.await(signal, longest);
+                    });
+        } else {
+            builder.provider(opener);
+        }
+        this.client = builder.clock(machine)
                 .holder(HolderId.of(machine.name))
                 .shareHeartbeatsFrom(scenario.shareFrom)
                 .localTurns(scenario.localTurns)

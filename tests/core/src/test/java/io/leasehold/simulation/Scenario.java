@@ -48,6 +48,12 @@ final class Scenario {
     /** A driver gives up after so long, whatever the timeout. */
     double longestCall = 10;
 
+    /** How many requests a process can have under way; 0 for any number. Further ones wait in its driver. */
+    int connections;
+
+    /** Whether the store tells that number to the client. */
+    boolean declaresConnections = true;
+
     int clients = 2;
 
     /** So many of these applications share one process, unless the first of them is short-lived. */
@@ -171,6 +177,7 @@ final class Scenario {
     void addThreads(long seed) {
         threads = seed % 11 == 1 ? 2 : seed % 11 == 7 ? 3 : seed % 11 == 10 ? 4 : seed % 11 == 4 ? 16 : 1;
         localTurns = seed % 13 < 6 ? 8 : 1;
+        connections = otherLeases > 20 || seed % 17 > 8 ? 0 : seed % 17 > 4 ? 16 : 8;
     }
 
     /** Refuses the contended key, and half of the others. */

@@ -98,6 +98,8 @@ class SimulationTest {
                         "raised terms forgotten",
                         "specs that follow the lowest term",
                         "writes of sessions",
+                        "waits for admission",
+                        "waits for a connection",
                         "crashes that keep the epoch",
                         "releases that took a caller along",
                         "joins beside the record");

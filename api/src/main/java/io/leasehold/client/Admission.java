@@ -1,0 +1,249 @@
+package io.leasehold.client;
+
+import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how many calls use the store at a time, so that they queue here and not in its driver (rule 10.11). Heartbeats do not pass here, and so find a
+ * quarter of the store's capacity free. Thread-safe.
+ *
+ * <p>A call keeps its place for all its requests. Releases go first, and the others in the order of their arrival. Each key can get one place. All further
+ * calls for keys that have one share a third of the places, so a key that hangs cannot take them all.
+ */
+final class Admission {
+
+    private static final int SMOOTHING = 8;
+
+    private final int places;
+    private final int mostShared;
+    private final LeaseClock clock;
+    private final Blocking blocking;
+
+    // guarded by this
+    private final Deque<Place> releases = new ArrayDeque<>();
+    private final Deque<Place> others = new ArrayDeque<>();
+    private final Map<String, Key> keys = new HashMap<>();
+    private int taken;
+    private int shared;
+    private int waiting;
+    private boolean isClosing;
+
+    /** The moving average of how long an acquire or a read keeps its place. */
+    private long usualNanos;
+
+    /** How a thread waits. The simulation waits in virtual time. */
+    interface Blocking {
+
+        Blocking REAL = (signal, longest) -> {
+            try {
+                signal.get(longest.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+                // The caller finds that it has no place.
+            }
+        };
+
+        void until(CompletableFuture<Void> signal, Duration longest) throws InterruptedException;
+    }
+
+    private enum State {
+        WAITING,
+        ADMITTED,
+        GONE
+    }
+
+    /** The calls for one key. */
+    private static final class Key {
+        private int calls;
+        private int taken;
+
+        /** Calls that have reached the head of the queue, and now wait for another call of this key to end. */
+        private final Deque<Place> deferred = new ArrayDeque<>(0);
+    }
+
+    /** Admits every call at once if the store declares no limit. */
+    Admission(OptionalInt maxConcurrentRequests, LeaseClock clock, Blocking blocking) {
+        int requests = maxConcurrentRequests.orElse(0);
+        this.places = requests <= 0 ? 0 : (int) Math.max(1, requests * 3L / 4);
+        this.mostShared = Math.max(1, places / 3);
+        this.clock = clock;
+        this.blocking = blocking;
+    }
+
+    /**
+     * Blocks until the call has a place, for at most three quarters of its timeout. The caller closes the place.
+     *
+     * @param timeout of the call's requests
+     * @param limit for the wait and the requests together; at least the timeout
+     * @return null if no place came in time
+     * @throws IllegalStateException if the client closes during the wait, unless the call is a release
+     */
+    @Nullable
+    Place enter(String key, boolean isRelease, Duration timeout, Duration limit) throws InterruptedException {
+        Place place = new Place(key, isRelease, timeout);
+        if (places == 0) {
+            return place;
+        }
+        boolean isUsable = false;
+        try {
+            isUsable = enqueue(place) || await(place, new Deadline(limit, clock));
+            if (isUsable) {
+                place.sentNanos = OptionalLong.of(clock.nanoTime());
+            }
+            return isUsable ? place : null;
+        } finally {
+            if (!isUsable) {
+                place.close();
+            }
+        }
+    }
+
+    /** Returns whether the call was admitted at once. */
+    private synchronized boolean enqueue(Place place) {
+        keys.computeIfAbsent(place.key, any -> new Key()).calls++;
+        place.state = State.WAITING;
+        waiting++;
+        queueOf(place).addLast(place);
+        admitNext();
+        return place.state == State.ADMITTED;
+    }
+
+    /** A call that would time out gives its place to the next one. Otherwise a long queue would let nothing succeed. */
+    private boolean await(Place place, Deadline limit) throws InterruptedException {
+        Duration longestWait = Duration.ofNanos(place.timeout.toNanos() / 4 * 3);
+        blocking.until(place.signal, longestWait);
+        place.hasWaited = true;
+        place.timeout = Durations.min(place.timeout, limit.left());
+        synchronized (this) {
+            if (isClosing && !place.isRelease) {
+                throw new IllegalStateException(OpenCalls.CLOSED);
+            }
+            long needed = place.isRelease ? 0 : Math.min(2 * usualNanos, longestWait.toNanos());
+            return place.state == State.ADMITTED && place.timeout.toNanos() > needed;
+        }
+    }
+
+    private Deque<Place> queueOf(Place place) {
+        return place.isRelease ? releases : others;
+    }
+
+    private void admitNext() {
+        while (taken < places && !(releases.isEmpty() && others.isEmpty())) {
+            Place next = (releases.isEmpty() ? others : releases).removeFirst();
+            if (next.state == State.WAITING) {
+                admitOrDefer(next, Objects.requireNonNull(keys.get(next.key)));
+            }
+        }
+    }
+
+    private void admitOrDefer(Place next, Key key) {
+        if (key.taken == 0 || shared < mostShared) {
+            shared += key.taken++ > 0 ? 1 : 0;
+            taken++;
+            waiting--;
+            next.state = State.ADMITTED;
+            next.signal.complete(null);
+        } else if (next.isRelease) {
+            key.deferred.addFirst(next);
+        } else {
+            key.deferred.addLast(next);
+        }
+    }
+
+    private synchronized void leave(Place place) {
+        if (place.state == State.GONE) {
+            return;
+        }
+        Key key = Objects.requireNonNull(keys.get(place.key));
+        if (place.state == State.WAITING) {
+            waiting--;
+        } else {
+            taken--;
+            shared -= --key.taken > 0 ? 1 : 0;
+        }
+        place.state = State.GONE;
+        if (--key.calls == 0) {
+            keys.remove(place.key);
+        }
+        if (place.sentNanos.isPresent() && !place.isRelease) {
+            usualNanos += (clock.nanoTime() - place.sentNanos.getAsLong() - usualNanos) / SMOOTHING;
+        }
+        if (key.taken == 0 || shared < mostShared) {
+            resumeOneOf(key.deferred);
+        }
+        admitNext();
+    }
+
+    private void resumeOneOf(Deque<Place> deferred) {
+        for (Place next = deferred.pollFirst(); next != null; next = deferred.pollFirst()) {
+            if (next.state == State.WAITING) {
+                queueOf(next).addFirst(next);
+                return;
+            }
+        }
+    }
+
+    synchronized int waiting() {
+        return waiting;
+    }
+
+    /** Ends the waits of all calls but releases. */
+    synchronized void beginClose() {
+        isClosing = true;
+        Stream.concat(others.stream(), keys.values().stream().flatMap(key -> key.deferred.stream()))
+                .filter(place -> !place.isRelease)
+                .forEach(place -> place.signal.complete(null));
+    }
+
+    @Override
+    public synchronized String toString() {
+        return places == 0 ? "its threads are busy" : taken + " of " + places + " places for calls are taken";
+    }
+
+    /** One call's right to send requests. Used by that call's thread. */
+    final class Place implements AutoCloseable {
+        private final String key;
+        private final boolean isRelease;
+        private final CompletableFuture<Void> signal = new CompletableFuture<>();
+        private State state = State.GONE;
+        private Duration timeout;
+        private OptionalLong sentNanos = OptionalLong.empty();
+        private boolean hasWaited;
+
+        private Place(String key, boolean isRelease, Duration timeout) {
+            this.key = key;
+            this.isRelease = isRelease;
+            this.timeout = timeout;
+        }
+
+        /** How long the call's requests may take. */
+        Duration timeout() {
+            return timeout;
+        }
+
+        boolean hasWaited() {
+            return hasWaited;
+        }
+
+        @Override
+        public void close() {
+            if (places > 0) {
+                leave(this);
+            }
+        }
+    }
+}

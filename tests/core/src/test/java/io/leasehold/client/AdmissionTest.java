@@ -1,0 +1,142 @@
+package io.leasehold.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recordstore.InMemoryRecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.testing.ManualClock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** A store that takes eight requests at once, so that calls have six places. */
+class AdmissionTest {
+
+    private static final Duration LONG = Duration.ofMinutes(1);
+    private static final Duration SHORT = Duration.ofMillis(1);
+
+    private final Admission admission = new Admission(OptionalInt.of(8), new ManualClock(), Admission.Blocking.REAL);
+
+    @AutoClose("shutdownNow")
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    private List<Admission.Place> takeAll(IntFunction<String> keys) throws InterruptedException {
+        List<Admission.Place> places = new ArrayList<>();
+        while (true) {
+            Admission.Place next = admission.enter(keys.apply(places.size()), false, SHORT, SHORT);
+            if (next == null) {
+                return places;
+            }
+            places.add(next);
+        }
+    }
+
+    private Future<Admission.Place> queue(String key, boolean isRelease) {
+        int before = admission.waiting();
+        Future<Admission.Place> call = threads.submit(() -> admission.enter(key, isRelease, LONG, LONG));
+        await().until(() -> admission.waiting() > before);
+        return call;
+    }
+
+    @Test
+    void r10_11_releasesGoFirstAndOthersInOrder() throws Exception {
+        List<Admission.Place> taken = takeAll(i -> "key/" + i);
+        Future<Admission.Place> first = queue("first", false);
+        Future<Admission.Place> second = queue("second", false);
+        Future<Admission.Place> release = queue("released", true);
+        assertThat(taken).hasSize(6);
+
+        taken.get(0).close();
+        Admission.Place ofRelease = release.get();
+        assertThat(admission.waiting()).isEqualTo(2);
+        ofRelease.close();
+
+        assertThat(first.get()).isNotNull();
+        assertThat(second).isNotDone();
+    }
+
+    @Test
+    void r10_13_keysThatHangLeavePlacesToOthers() throws Exception {
+        List<Admission.Place> hanging = takeAll(i -> "hangs");
+        Future<Admission.Place> next = queue("hangs", false);
+
+        assertThat(hanging).hasSize(3);
+        assertThat(takeAll(i -> "hangs too")).hasSize(1);
+        assertThat(takeAll(i -> "other/" + i)).hasSize(2);
+        hanging.get(0).close();
+        assertThat(next.get()).isNotNull();
+    }
+
+    @Test
+    void interruptsAndTimeoutsLoseNoPlace() throws Exception {
+        List<Future<?>> calls = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            String key = "key/" + i % 9;
+            boolean isRelease = i % 5 == 0;
+            calls.add(threads.submit(() -> {
+                for (int n = 0; n < 100; n++) {
+                    try (Admission.Place unused = admission.enter(key, isRelease, SHORT, SHORT)) {
+                        Thread.yield();
+                    }
+                }
+                return key;
+            }));
+        }
+        calls.subList(20, 40).forEach(call -> call.cancel(true));
+        threads.shutdown();
+
+        assertThat(threads.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(admission.waiting()).isZero();
+        assertThat(takeAll(i -> "one")).hasSize(3);
+        assertThat(takeAll(i -> "key/" + i)).hasSize(3);
+    }
+
+    @Test
+    void closingEndsTheWaitsOfAllButReleases() throws Exception {
+        List<Admission.Place> taken = takeAll(i -> "key/" + i);
+        Future<Admission.Place> acquire = queue("wanted", false);
+        Future<Admission.Place> release = queue("released", true);
+
+        admission.beginClose();
+
+        assertThatThrownBy(acquire::get).hasCauseInstanceOf(IllegalStateException.class);
+        taken.get(0).close();
+        assertThat(release.get()).isNotNull();
+    }
+
+    @Test
+    void r6_4_heartbeatsPassAFullExecutorOfTheApplication() throws Exception {
+        CountDownLatch extended = new CountDownLatch(3);
+        try (LeaseClient client = LeaseClient.builder()
+                        .provider(context -> RecordStoreProvider.over(
+                                        new InMemoryRecordStore(new InMemoryRecordStore.Table(), context.clock()),
+                                        context)
+                                .build())
+                        .requestExecutor(task -> {})
+                        .listener(event -> {
+                            if (event instanceof LeaseEvent.Extended) {
+                                extended.countDown();
+                            }
+                        })
+                        .open();
+                Lease lease = client.acquire(LeaseSpec.of("job").heartbeatPeriod(Duration.ofMillis(20)))) {
+            assertThat(extended.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(lease.isHeld()).isTrue();
+        }
+    }
+}
