@@ -122,7 +122,7 @@ final class ClientThreads implements AutoCloseable {
         offer(requests, marked(task));
     }
 
-    /** As {@link #request}, for the release of a lease, which must not wait behind acquires. */
+    /** As {@link #request}, for a release, which must not wait behind acquires. */
     void release(Runnable task) {
         offer(releases, marked(task));
     }

@@ -7,6 +7,7 @@ import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
@@ -344,7 +345,7 @@ final class Releaser {
     void giveUp(String key, LeaseId leaseId, Timing timing) {
         PendingRelease release = new PendingRelease(new ReleaseRequest(key, leaseId), timing, clock.nanoTime());
         pending.put(leaseId, release);
-        threads.request(() -> retry(release));
+        threads.release(() -> retry(release));
     }
 
     private void retry(PendingRelease release) {
@@ -370,7 +371,7 @@ final class Releaser {
         }
         pending.put(release.request.leaseId(), release);
         Duration pause = Durations.max(SHORTEST_PAUSE, Durations.min(taken, release.timing.longestPause()));
-        threads.requestAfter(pause, () -> retry(release));
+        LeaseScheduler.Timer unused = threads.scheduler.schedule(() -> threads.release(() -> retry(release)), pause);
     }
 
     /** Tries each pending release once more, for a client that closes. */

@@ -4,10 +4,14 @@ import io.leasehold.LeaseClient;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** Repeats a round of work on the threads of a client, one at a time, and holds no thread in between. Thread-safe. */
 final class RepeatingTask {
+
+    private static final long RETRY_NANOS = 1_000_000_000;
+    private static final Optional<Duration> AFTER_FULL_HEAP = Optional.of(Duration.ofNanos(RETRY_NANOS));
 
     private final LeaseClient client;
     private final Supplier<Optional<Duration>> round;
@@ -21,7 +25,7 @@ final class RepeatingTask {
      * Starts nothing yet.
      *
      * @param round may block, and returns the pause until the next one; nothing if it was the last
-     * @param end runs once: after the last round, after one that threw, or when the client closes
+     * @param end runs once: after the last round, after one that threw anything but an {@link OutOfMemoryError}, or when the client closes
      */
     RepeatingTask(LeaseClient client, Supplier<Optional<Duration>> round, Runnable end) {
         this.client = client;
@@ -86,8 +90,27 @@ final class RepeatingTask {
             Optional<Duration> pause = Optional.empty();
             try {
                 pause = round.get();
+            } catch (OutOfMemoryError e) {
+                pause = AFTER_FULL_HEAP;
             } finally {
-                pause.ifPresentOrElse(this::start, end);
+                if (pause.isPresent()) {
+                    startWhenPossible(pause.get());
+                } else {
+                    end.run();
+                }
+            }
+        }
+    }
+
+    /** Keeps its thread while the heap is full, because nothing else would plan the next round. */
+    private void startWhenPossible(Duration pause) {
+        for (long nanos = 0; ; nanos = RETRY_NANOS) {
+            try {
+                LockSupport.parkNanos(nanos);
+                start(pause);
+                return;
+            } catch (OutOfMemoryError e) {
+                // It may pass.
             }
         }
     }

@@ -56,6 +56,11 @@ class SlowStoreTest {
                     }
                 }
                 holdWithinMongoDbsLimits(mongo, holders);
+                for (Server server :
+                        List.of(redis, etcd, zooKeeper, postgresql, mongo, s3, azurite)) { // what every store promises
+                    holders.add(new Holder(server, Fault.LATE_ANSWERS, 6, TTL.dividedBy(10)));
+                    holders.add(new Holder(server, Fault.LATE_ANSWERS, 50, TTL.dividedBy(10)));
+                }
                 await().atMost(TTL).until(() -> holders.stream().allMatch(holder -> holder.hasHeartbeats(2)));
                 holders.forEach(Holder::suffer);
                 await().atMost(TTL.multipliedBy(3))

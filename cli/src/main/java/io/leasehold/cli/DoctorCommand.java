@@ -315,10 +315,13 @@ final class DoctorCommand extends ProviderCommand {
      */
     record Diagnosis(Measurement measured, Collection<Capability> required, Duration ttl) {
 
-        /** A lease outlasts answers that take a third of its ttl (rule 6.2). */
-        private static final int ANSWERS_PER_TTL = 3;
+        /** On every store, a lease outlasts answers that take a tenth of its ttl. */
+        private static final int ANSWERS_PER_TTL = 10;
 
-        /** An answer may take four times as long as it usually does. */
+        /** The first grant of a key needs a little more (docs/SPEC.md, Time limits). */
+        private static final int USUAL_ANSWERS_PER_TTL = 12;
+
+        /** A single slow answer may take a quarter of the ttl. */
         private static final int RESERVE = 4;
 
         /** With the default margin of 20 %, each clock may be wrong by 11 % (docs/SPEC.md, Clocks). */
@@ -328,7 +331,7 @@ final class DoctorCommand extends ProviderCommand {
 
         /** The shortest ttl with which slow answers do not cost the lease, in steps of 100 ms. */
         Duration proposedTtl() {
-            Duration usual = measured.heartbeats().quantile(0.99).multipliedBy((long) ANSWERS_PER_TTL * RESERVE);
+            Duration usual = measured.heartbeats().quantile(0.99).multipliedBy(USUAL_ANSWERS_PER_TTL);
             Duration slowest = measured.heartbeats().quantile(1).multipliedBy(RESERVE);
             Duration shortest = Collections.max(List.of(measured.traits().smallestTtl(), usual, slowest));
             return TTL_STEP.multipliedBy(shortest.plus(TTL_STEP).minusNanos(1).dividedBy(TTL_STEP));

@@ -211,7 +211,7 @@ class InterruptibleHttpTest {
     void aReadWhoseConnectionBreaksIsRepeated() throws Exception {
         breaks.set(2);
         answer = NO_ITEM;
-        assertThat(store.read(KEY, LONG)).isEmpty();
+        assertThat(StubClient.inspect(store, KEY, LONG)).isEmpty();
         assertThat(connections).hasValue(3);
     }
 

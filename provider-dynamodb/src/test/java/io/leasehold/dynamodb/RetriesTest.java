@@ -87,7 +87,7 @@ class RetriesTest {
                     .isInstanceOf(LeaseOutcomeUnknownException.class)
                     .hasMessageContaining("writing 'key' in table leases");
             assertThat(requests.getAndSet(0)).as("tries of a write").isEqualTo(1);
-            assertThat(store.read(KEY, TIMEOUT)).isEmpty();
+            assertThat(StubClient.inspect(store, KEY, TIMEOUT)).isEmpty();
             assertThat(requests.getAndSet(0)).as("tries of a read").isEqualTo(FAILURES + 1);
             assertThat(attempts).as("what the SDK counts").allMatch(attempt -> attempt.contains("attempt=1;"));
         }

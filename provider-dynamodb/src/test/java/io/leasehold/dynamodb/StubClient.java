@@ -1,5 +1,10 @@
 package io.leasehold.dynamodb;
 
+import io.leasehold.LeaseRecord;
+import io.leasehold.ProviderContext;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +47,14 @@ final class StubClient implements DynamoDbClient {
                 new DynamoDbRecordStore.Address("leases", "pk", "leases"),
                 Optional.empty(),
                 features -> features);
+    }
+
+    /** Reads as a client does: the provider repeats a read, and the store does not. */
+    static Optional<LeaseRecord> inspect(RecordStore store, String key, Duration timeout) throws InterruptedException {
+        return RecordStoreProvider.over(store, ProviderContext.system())
+                .features(DynamoDbProviderFactory.FEATURES)
+                .build()
+                .inspect(key, timeout);
     }
 
     static TableDescription.Builder safe() {

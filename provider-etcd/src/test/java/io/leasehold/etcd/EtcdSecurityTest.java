@@ -23,6 +23,8 @@ import io.leasehold.Tls;
 import io.leasehold.Watch;
 import io.leasehold.tck.Certificates;
 import io.leasehold.tck.KitTime;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -150,6 +153,29 @@ class EtcdSecurityTest {
                 assertThatThrownBy(() -> client.tryAcquire("k"))
                         .isInstanceOf(LeaseUnavailableException.class)
                         .hasMessageContaining("permission denied");
+            }
+        }
+    }
+
+    @Test
+    void authenticationIsTurnedOnUnderABusyClientWithOneLogin() throws Exception {
+        try (EtcdNode node = EtcdNode.alone(directory);
+                LeaseClient client = LeaseClient.open(uriOfApp(node))) {
+            Lease early = client.acquire(LeaseSpec.of("early").ttl(Duration.ofMinutes(5)));
+            allowOnly(node, "app", "secret", Permission.Type.READWRITE);
+
+            List<CompletableFuture<Lease>> calls = IntStream.range(0, 30)
+                    .mapToObj(i -> client.acquireAsync("order/" + i, Duration.ZERO))
+                    .toList();
+
+            assertThat(calls).allMatch(call -> call.join().isHeld());
+            early.release();
+            try (InputStream page = URI.create(EtcdNode.http(node.address().getPort()) + "/metrics")
+                    .toURL()
+                    .openStream()) {
+                assertThat(new String(page.readAllBytes(), StandardCharsets.UTF_8))
+                        .as("logins; a slow one makes the client try a second connection")
+                        .containsPattern("handled_total\\{grpc_code=\"OK\",grpc_method=\"Authenticate\".* [123]\\n");
             }
         }
     }

@@ -145,14 +145,16 @@ final class ApiServer implements AutoCloseable {
 
     private Answer sendOnce(Request request, Deadline deadline) throws IOException, InterruptedException {
         ReconnectingClient<Pool> clients = request.isMultiplexed() ? connections.heartbeats() : connections.calls();
+        ReconnectingClient<Pool>.Call<Answer> call = clients.start(
+                deadline.required("a request to " + this), (pool, timeout) -> sendOn(pool, request, deadline));
         try {
-            return clients.start(
-                            deadline.required("a request to " + this),
-                            (pool, timeout) -> sendOn(pool, request, deadline))
-                    .await(request.isMultiplexed() && request.body().isPresent());
+            return call.await(request.isMultiplexed() && request.body().isPresent());
         } catch (UncheckedIOException e) {
             throw new IOException(e.getMessage(), e.getCause());
-        } catch (TimeoutException e) {
+        } catch (TimeoutException | HttpTimeoutException e) {
+            if (connections.canReconnect()) { // one of several servers behind a load balancer may have vanished
+                call.retireClient();
+            }
             throw new HttpTimeoutException(e.getMessage());
         } catch (IOException | InterruptedException | RuntimeException e) {
             throw e;

@@ -5,9 +5,17 @@ import static java.util.stream.Collectors.joining;
 
 import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
+import com.mongodb.ServerAddress;
 import io.leasehold.ProviderSettings;
+import io.leasehold.recordstore.spi.Addresses;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -44,6 +52,8 @@ final class MongoUri {
 
     /** Below the minutes after which load balancers forget a connection, and above the time between the heartbeats of most leases. */
     private static final int MAX_IDLE_SECONDS = 90;
+
+    private static final Duration LONGEST_SEARCH = Duration.ofSeconds(2);
 
     private final ProviderSettings settings;
     private final Map<String, String> options = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -101,6 +111,7 @@ final class MongoUri {
                 .applyConnectionString(parsed)
                 .applyToSslSettings(tls::applyTo)
                 .applyToClusterSettings(cluster -> cluster.serverSelectionTimeout(1, TimeUnit.DAYS))
+                .inetAddressResolver(host -> reachableFirst(host, parsed))
                 .retryWrites(false)
                 .retryReads(false);
         DriverTimeouts.limit(client);
@@ -108,6 +119,24 @@ final class MongoUri {
             client.applyToConnectionPoolSettings(connections -> connections.maxSize(SMALLEST_POOL));
         }
         return client.build();
+    }
+
+    /** The driver tries the next address of a name only after a timeout, and not after a refusal. */
+    private static List<InetAddress> reachableFirst(String host, ConnectionString parsed) throws UnknownHostException {
+        List<InetAddress> all = new ArrayList<>(List.of(InetAddress.getAllByName(host)));
+        List<ServerAddress> seeds =
+                parsed.getHosts().stream().map(ServerAddress::new).toList();
+        // the driver does not tell the port, and members that it has discovered mostly have that of the others
+        int port = seeds.stream()
+                .filter(seed -> seed.getHost().equalsIgnoreCase(host))
+                .findFirst()
+                .orElse(seeds.get(0))
+                .getPort();
+        InetAddress best = Addresses.reachable(new InetSocketAddress(all.get(0), port), LONGEST_SEARCH)
+                .getAddress();
+        all.remove(best);
+        all.add(0, best);
+        return all;
     }
 
     private ConnectionString parse() {

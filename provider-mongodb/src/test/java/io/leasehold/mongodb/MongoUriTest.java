@@ -47,8 +47,8 @@ class MongoUriTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', 100", "?maxConnecting=3, 3"})
-    void connectionsOpenAllAtOnceUnlessTheUserLimitsThat(String query, int most) {
+    @CsvSource({"'', 8", "?maxConnecting=3, 3"})
+    void eightConnectionsOpenAtOnceUnlessTheUserChoosesANumber(String query, int most) {
         MongoClientSettings client = uri("mongodb://h1/shop" + query).clientSettings();
         assertThat(client.getConnectionPoolSettings().getMaxConnecting()).isEqualTo(most);
     }

@@ -13,6 +13,7 @@ import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.manifest.FencedManifest;
@@ -214,7 +215,10 @@ class S3RequestsTest {
         String first = page.formatted("a", "<NextContinuationToken>a</NextContinuationToken>");
         try (RecordStore store =
                 store("503 SlowDown", "500 InternalError", "none", "502 BadGateway", "404 NoSuchKey")) {
-            assertThat(store.read("k", LONG)).isEmpty();
+            assertThat(new S3ProviderFactory()
+                            .open(context -> store, ProviderContext.system())
+                            .inspect("k", LONG))
+                    .isEmpty();
             answers.addAll(List.of("503 SlowDown", first, "500 InternalError", page.formatted("b", "")));
             List<String> keys = new ArrayList<>();
             store.keys("", LONG).forEach(keys::add);

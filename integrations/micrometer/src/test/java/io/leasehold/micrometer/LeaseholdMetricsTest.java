@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.recipe.LeaderElection;
+import io.leasehold.recordstore.InMemoryRecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.TestLeases;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,6 +41,30 @@ class LeaseholdMetricsTest {
 
     private long count(String timer, String... tags) {
         return registry.get(timer).tags(tags).timer().count();
+    }
+
+    @Test
+    void callsThatWaitForAPlaceAreShown() {
+        CompletableFuture<Long> answer = new CompletableFuture<>();
+        SimpleMeterRegistry own = new SimpleMeterRegistry();
+        Thread test = Thread.currentThread();
+        try (LeaseClient client = LeaseClient.builder()
+                .provider(context -> RecordStoreProvider.over(
+                                new InMemoryRecordStore(new InMemoryRecordStore.Table(), context.clock()), context)
+                        .build())
+                .open()) {
+            new LeaseholdMetrics(client).bindTo(own);
+            for (int i = 0; i < 40; i++) { // each keeps one of the client's 32 threads
+                var unused = client.acquireAsync(
+                        LeaseSpec.of("order/" + i)
+                                .term(() -> Thread.currentThread().equals(test) ? 1 : answer.join()),
+                        Duration.ofMinutes(1));
+            }
+            double queued = own.get("leasehold.calls.queued").gauge().value();
+            answer.complete(1L);
+
+            assertThat(queued).isEqualTo(8);
+        }
     }
 
     @Test

@@ -251,6 +251,26 @@ class AzureBlobLoginTest {
     }
 
     @Test
+    void aProxyGetsItsPassword() throws Exception {
+        environment.put("AZURE_STORAGE_KEY", AzuriteLauncher.KEY);
+        try (TunnelProxy proxy = new TunnelProxy(azurite.port())) {
+            assertThat(run(
+                            uri(),
+                            "-Dhttps.proxyHost=127.0.0.1",
+                            "-Dhttps.proxyPort=" + proxy.port(),
+                            "-Dhttp.nonProxyHosts=",
+                            "-Dhttps.proxyUser=a",
+                            "-Dhttps.proxyPassword=b"))
+                    .contains("holds the lease");
+            assertThat(proxy.requests)
+                    .first()
+                    .asString()
+                    .startsWith("CONNECT 127.0.0.1:" + azurite.port())
+                    .contains("Proxy-Authorization: Basic YTpi");
+        }
+    }
+
+    @Test
     void theProxyOfTheJvmIsUsed() throws Exception {
         environment.put("AZURE_STORAGE_KEY", AzuriteLauncher.KEY);
         try (TunnelProxy proxy = new TunnelProxy(azurite.port())) {

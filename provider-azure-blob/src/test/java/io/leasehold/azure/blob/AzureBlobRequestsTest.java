@@ -235,11 +235,46 @@ class AzureBlobRequestsTest {
     void onlyACostlyAccountGetsAdvice() throws Exception {
         afterOpening()
                 .answer(200, Map.of("x-ms-access-tier", "Hot"), "")
-                .answer(200, Map.of("x-ms-access-tier", "Cool", "x-ms-version-id", "1"), "");
+                .succeed("")
+                .answer(202, Map.of("x-ms-delete-type-permanent", "true"), "")
+                .answer(200, Map.of("x-ms-access-tier", "Cool", "x-ms-version-id", "1"), "")
+                .succeed("")
+                .answer(202, Map.of("x-ms-delete-type-permanent", "false"), "");
         try (RecordStore store = connect()) {
             assertThat(store.advice(TIMEOUT)).isEmpty();
-            assertThat(store.advice(TIMEOUT).toString()).contains("versioning", "tier Cool");
+            assertThat(store.advice(TIMEOUT).toString()).contains("versioning", "tier Cool", "Soft delete");
         }
+    }
+
+    @Test
+    void aBlobThatChangedDuringTheRequestIsAskedAgain() throws Exception {
+        azure.fail(409, "BlobModifiedWhileReading")
+                .succeed("")
+                .fail(409, "BlobModifiedWhileReading")
+                .succeed("x");
+        assertThat(write()).isPresent();
+        assertThat(read()).isPresent();
+    }
+
+    @Test
+    void aListSendsItsPrefix() throws Exception {
+        String empty = "<EnumerationResults><Blobs/><NextMarker/></EnumerationResults>";
+        afterOpening().succeed(empty).succeed(empty);
+        try (RecordStore store = connect()) {
+            azure.requests.clear();
+            assertThat(store.keys("job/", TIMEOUT).iterator()).isExhausted();
+        }
+        assertThat(azure.requests)
+                .extracting(request -> request.getUrl().getQuery().replaceFirst(".*prefix=([^&]*).*", "$1"))
+                .containsExactly("leases%2Fjob_2f", "leases%2F__");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"acct.blob.core.usgovcloudapi.net", "acct.z12.blob.storage.azure.net"})
+    void theUrlOfASignatureKeepsItsHost(String host) {
+        assertThat(Login.ofSas("a file", "https://" + host + "/locks?sv=1&sig=x")
+                        .endpoint())
+                .isEqualTo("https://" + host);
     }
 
     @ParameterizedTest

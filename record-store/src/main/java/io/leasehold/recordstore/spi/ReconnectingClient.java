@@ -212,7 +212,7 @@ public final class ReconnectingClient<C> implements AutoCloseable {
         private boolean isReplaced() {
             synchronized (ReconnectingClient.this) {
                 if (pool != current) {
-                    return true;
+                    return pool.isDead;
                 }
                 if (pool.answers == answersSeen) {
                     startProbe(pool);
@@ -221,6 +221,20 @@ public final class ReconnectingClient<C> implements AutoCloseable {
                     overdue = after(overdue.timeout());
                 }
                 return false;
+            }
+        }
+
+        /**
+         * Lets further requests use a new client, without a probe. For a driver whose new connections cost little, after a timeout. Requests that are under
+         * way keep their client.
+         */
+        public void retireClient() {
+            synchronized (ReconnectingClient.this) {
+                if (pool == current && !isClosed) {
+                    current = new Pool(opener.get());
+                    open.add(current);
+                    closeIfUnused(pool);
+                }
             }
         }
 
@@ -242,6 +256,7 @@ public final class ReconnectingClient<C> implements AutoCloseable {
         private final C client;
         private int calls;
         private long answers;
+        private boolean isDead;
 
         /** A request that follows a replacement at once gets its whole timeout. Otherwise a slow write would be given up again and again. */
         private Deadline trusted = after(Duration.ZERO);
@@ -294,11 +309,12 @@ public final class ReconnectingClient<C> implements AutoCloseable {
     }
 
     private synchronized boolean replace(Pool silent, long answersBefore, Pool fresh) {
-        if (isClosed || silent.answers != answersBefore) {
+        if (isClosed || silent != current || silent.answers != answersBefore) {
             return false;
         }
         LOG.debug("a new connection was answered first, and gets the requests from now on");
         current = fresh;
+        silent.isDead = true;
         fresh.trusted = after(HEAD_START.multipliedBy(2));
         nextProbe = after(Duration.ZERO);
         closeIfUnused(silent);
