@@ -15,6 +15,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +24,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +61,9 @@ final class ConnectionSupply implements AutoCloseable {
 
     /** Until when each key may need heartbeats. */
     private final Map<String, Long> heldUntil = new HashMap<>();
+
+    /** For whom each connection is meant that is being opened. */
+    private final List<AtomicReference<CompletableFuture<Idle>>> openings = new ArrayList<>();
 
     private final AtomicLong breaks = new AtomicLong();
     private int open;
@@ -97,7 +102,10 @@ final class ConnectionSupply implements AutoCloseable {
             (isForHeartbeat ? waitingHeartbeats : waiting).add(next);
         }
         try {
-            return openFor(next, timeout);
+            if (isForHeartbeat || !inheritsOpening(next)) {
+                startOpening(next, timeout);
+            }
+            return await(next, timeout);
         } finally {
             synchronized (this) {
                 waiting.removeIf(Future::isDone);
@@ -106,10 +114,24 @@ final class ConnectionSupply implements AutoCloseable {
         }
     }
 
+    /** Takes over the opening of a caller that was served by another connection. On a slow network, each request would else open one more. */
+    private synchronized boolean inheritsOpening(CompletableFuture<Idle> caller) {
+        for (AtomicReference<CompletableFuture<Idle>> opening : openings) {
+            CompletableFuture<Idle> former = Objects.requireNonNull(opening.get());
+            if (former.isDone() && !former.isCompletedExceptionally()) {
+                opening.set(caller);
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** As {@link #take}, but never one that is kept for requests. Empty if the source gives none now. */
     Optional<Connection> takeSpare() {
         try {
-            return openFor(new CompletableFuture<>(), patience()).map(Idle::connection);
+            CompletableFuture<Idle> spare = new CompletableFuture<>();
+            startOpening(spare, patience());
+            return await(spare, patience()).map(Idle::connection);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (SQLException | RejectedExecutionException e) {
@@ -129,9 +151,8 @@ final class ConnectionSupply implements AutoCloseable {
         return isPool ? POOL_IS_EMPTY.plus(Durations.min(fastestOpening.multipliedBy(2), SPARE)) : LONGEST_OPENING;
     }
 
-    private Optional<Idle> openFor(CompletableFuture<Idle> caller, Duration timeout)
+    private Optional<Idle> await(CompletableFuture<Idle> caller, Duration timeout)
             throws SQLException, InterruptedException {
-        startOpening(caller, timeout);
         try {
             return Optional.of(caller.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (ExecutionException e) {
@@ -155,20 +176,33 @@ final class ConnectionSupply implements AutoCloseable {
 
     /** A connection that comes too late for its caller serves the next one. */
     private void startOpening(CompletableFuture<Idle> caller, Duration timeout) {
+        AtomicReference<CompletableFuture<Idle>> opening = new AtomicReference<>(caller);
         Answers<Optional<Connection>> answers = new Answers<>() {
             @Override
             public void answered(String unused, Optional<Connection> opened) {
-                opened.filter(connection -> !caller.complete(new Idle(connection, clock.nanoTime())))
+                opened.filter(connection -> !ended(opening).complete(new Idle(connection, clock.nanoTime())))
                         .ifPresent(ConnectionSupply.this::giveBack);
             }
 
             @Override
             public void failed(String unused, Exception cause) {
-                caller.completeExceptionally(cause);
+                ended(opening).completeExceptionally(cause);
             }
         };
-        openers.send(
-                "a connection", timeout, answers, left -> caller.isDone() ? Optional.empty() : Optional.of(open()));
+        openers.send("a connection", timeout, answers, left -> {
+            synchronized (this) {
+                if (caller.isDone()) {
+                    return Optional.empty();
+                }
+                openings.add(opening);
+            }
+            return Optional.of(open());
+        });
+    }
+
+    private synchronized CompletableFuture<Idle> ended(AtomicReference<CompletableFuture<Idle>> opening) {
+        openings.remove(opening);
+        return Objects.requireNonNull(opening.get());
     }
 
     private Connection open() throws SQLException {
