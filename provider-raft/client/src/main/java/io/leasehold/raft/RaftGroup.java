@@ -32,8 +32,6 @@ import io.leasehold.spi.LinkageErrors;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,13 +77,13 @@ public final class RaftGroup implements AutoCloseable {
     /** While a request is overdue, the other members are asked so often who leads. */
     private static final long ASK_AGAIN = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final Channels channels;
+    private final MemberChannels channels;
     private final List<String> configured;
     private final LeaseClock clock;
     private final Duration memberTimeout;
     private final ExecutorService listeners =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("leasehold-raft-events", true));
-    private final Map<String, ManagedChannel> connections = new HashMap<>();
+
     private final Map<Long, KeyWatch> watches = new ConcurrentHashMap<>();
     private volatile List<String> members;
 
@@ -123,8 +121,8 @@ public final class RaftGroup implements AutoCloseable {
      * @param memberTimeout how long to wait for one member before the others are asked who leads
      */
     public RaftGroup(Channels channels, List<String> addresses, LeaseClock clock, Duration memberTimeout) {
-        this.channels = channels;
         this.configured = List.copyOf(addresses);
+        this.channels = new MemberChannels(channels, configured);
         this.clock = clock;
         this.memberTimeout = memberTimeout;
         this.members = configured;
@@ -302,6 +300,7 @@ public final class RaftGroup implements AutoCloseable {
             }
             lastAsked = now;
         }
+        channels.doubt();
         for (String other : members) {
             if (!other.equals(silent) && asked.add(other)) {
                 ClientCalls.futureUnaryCall(
@@ -347,7 +346,7 @@ public final class RaftGroup implements AutoCloseable {
 
         Sending(String address) {
             this.address = address;
-            connection = to(address);
+            connection = channels.to(address);
         }
 
         <Q, A> ClientCall<Q, A> call(MethodDescriptor<Q, A> method) {
@@ -424,13 +423,6 @@ public final class RaftGroup implements AutoCloseable {
         }
     }
 
-    private synchronized ManagedChannel to(String address) {
-        if (closed) {
-            throw new IllegalStateException("the connections to " + configured + " are closed");
-        }
-        return connections.computeIfAbsent(address, channels::open);
-    }
-
     /** A member does not lead or does not answer, so another one is asked next. Returns false if another one is known to lead. */
     private synchronized boolean leave(String address) {
         if (!next.equals(address)) {
@@ -457,12 +449,10 @@ public final class RaftGroup implements AutoCloseable {
             List<String> all = Stream.concat(Stream.of(listed.split(",")), configured.stream())
                     .distinct()
                     .toList();
-            List<ManagedChannel> gone = new ArrayList<>();
             synchronized (this) {
                 members = all;
-                connections.entrySet().removeIf(entry -> !all.contains(entry.getKey()) && gone.add(entry.getValue()));
             }
-            gone.forEach(ManagedChannel::shutdown);
+            channels.retain(all);
         }
     }
 
@@ -590,14 +580,12 @@ public final class RaftGroup implements AutoCloseable {
     /** Ends every connection, watch and thread. */
     @Override
     public void close() {
-        List<ManagedChannel> all;
+
         synchronized (this) {
             closed = true;
             watches.clear();
-            all = List.copyOf(connections.values());
-            connections.clear();
         }
-        all.forEach(ManagedChannel::shutdownNow);
+        channels.close();
         listeners.shutdown();
     }
 }
