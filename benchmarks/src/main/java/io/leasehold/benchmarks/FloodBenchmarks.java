@@ -46,6 +46,7 @@ final class FloodBenchmarks {
     }
 
     /** The first third is not counted, because connections still open. */
+    @SuppressWarnings("try") // the resource is only held
     private static double rate(LeaseClient client, int threads, Duration span) throws Exception {
         String prefix = LockBenchmarks.newKey();
         Deadline settled = new Deadline(span.dividedBy(3), LeaseClock.system());

@@ -59,6 +59,7 @@ class AbandonedRequestsTest {
     }
 
     @Test
+    @SuppressWarnings("try") // the resource is only held
     void r10_12_aSilentHeartbeatGivesItsOnlyConnectionToTheSecondTry() throws Exception {
         try (SqlServer server = SqlServer.postgres(directory);
                 FaultProxy proxy = ServerFixture.proxyTo(server.port());

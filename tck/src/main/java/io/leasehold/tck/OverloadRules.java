@@ -86,6 +86,7 @@ interface OverloadRules {
 
     @LeaseRule(id = "10.13")
     @Lane.WholeJvm
+    @SuppressWarnings("try") // the resource is only held
     default void r10_13_aBlockedKeyHoldsUpNoOther(Kit kit) throws Exception {
         KitClient process = limitedClient(kit);
         Duration ttl = kit.parts().usualTtl();

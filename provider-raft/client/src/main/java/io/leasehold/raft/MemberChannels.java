@@ -1,6 +1,5 @@
 package io.leasehold.raft;
 
-
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;

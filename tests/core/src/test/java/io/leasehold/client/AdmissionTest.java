@@ -83,6 +83,7 @@ class AdmissionTest {
     }
 
     @Test
+    @SuppressWarnings("try") // the resource is only held
     void interruptsAndTimeoutsLoseNoPlace() throws Exception {
         List<Future<?>> calls = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
