@@ -245,6 +245,7 @@ final class Acquirer {
                     sentAt = clock.nanoTime();
                 }
                 isSent = true;
+                attempt.timeout = place.timeout();
                 AcquireResult result = provider.acquire(attempt.request, place);
                 boolean waits = result instanceof HeldByOther held
                         && attempt.placeIn(held.record()).isPresent();
@@ -282,7 +283,12 @@ final class Acquirer {
         ValidityWindow window = ValidityWindow.of(attempt.start, timing, timing.publishedTtl());
         long left = attempt.caller.timeLeft();
         boolean isSlow = timing.isSlow(clock.nanoTime() - sentAt);
-        if (!isSlow && attempt.sends < SENDS && left > 0 && clock.covers(window)) {
+        // a driver may need seconds to notice a dead connection, and a caller that tries once has no other chance
+        boolean hasBrokenOff = attempt.sends == 1 && clock.nanoTime() - sentAt < attempt.timeout.toNanos() / 10 * 9;
+        if ((!isSlow || hasBrokenOff)
+                && attempt.sends < SENDS
+                && attempt.caller.timeForRequests().toNanos() > 0
+                && clock.covers(window)) {
             return;
         }
         String what = "acquire of '" + attempt.request.key() + "' got no answer and ";

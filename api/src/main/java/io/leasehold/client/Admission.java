@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * quarter of the store's capacity free. Thread-safe.
  *
  * <p>A call keeps its place for all its requests. Releases go first, and the others in the order of their arrival. Each key can get one place. All further
- * calls for keys that have one share a third of the places, so a key that hangs cannot take them all.
+ * calls for keys that have one share a third of the places, so a key that hangs cannot take them all. Releases that nobody waits for get another third at
+ * most, because they pile up when many keys hang.
  */
 final class Admission {
 
@@ -36,10 +37,12 @@ final class Admission {
 
     // guarded by this
     private final Deque<Place> releases = new ArrayDeque<>();
+    private final Deque<Place> background = new ArrayDeque<>();
     private final Deque<Place> others = new ArrayDeque<>();
     private final Map<String, Key> keys = new HashMap<>();
     private int taken;
     private int shared;
+    private int takenInBackground;
     private int waiting;
     private boolean isClosing;
 
@@ -60,6 +63,13 @@ final class Admission {
         void until(CompletableFuture<Void> signal, Duration longest) throws InterruptedException;
     }
 
+    /** In the order in which they are admitted. */
+    enum Kind {
+        RELEASE,
+        BACKGROUND_RELEASE,
+        OTHER
+    }
+
     private enum State {
         WAITING,
         ADMITTED,
@@ -69,6 +79,7 @@ final class Admission {
     /** The calls for one key. */
     private static final class Key {
         private int calls;
+        private boolean isReleasedInBackground;
         private int taken;
 
         /** Calls that have reached the head of the queue, and now wait for another call of this key to end. */
@@ -79,7 +90,7 @@ final class Admission {
     Admission(OptionalInt maxConcurrentRequests, LeaseClock clock, Blocking blocking) {
         int requests = maxConcurrentRequests.orElse(0);
         this.places = requests <= 0 ? 0 : (int) Math.max(1, requests * 3L / 4);
-        this.mostShared = Math.max(1, places / 3);
+        this.mostShared = places / 3;
         this.clock = clock;
         this.blocking = blocking;
     }
@@ -93,8 +104,8 @@ final class Admission {
      * @throws IllegalStateException if the client closes during the wait, unless the call is a release
      */
     @Nullable
-    Place enter(String key, boolean isRelease, Duration timeout, Duration limit) throws InterruptedException {
-        Place place = new Place(key, isRelease, timeout);
+    Place enter(String key, Kind kind, Duration timeout, Duration limit) throws InterruptedException {
+        Place place = new Place(key, kind, timeout);
         if (places == 0) {
             return place;
         }
@@ -129,21 +140,25 @@ final class Admission {
         place.hasWaited = true;
         place.timeout = Durations.min(place.timeout, limit.left());
         synchronized (this) {
-            if (isClosing && !place.isRelease) {
+            if (isClosing && place.kind == Kind.OTHER) {
                 throw new IllegalStateException(OpenCalls.CLOSED);
             }
-            long needed = place.isRelease ? 0 : Math.min(2 * usualNanos, longestWait.toNanos());
+            long needed = place.kind != Kind.OTHER ? 0 : Math.min(2 * usualNanos, longestWait.toNanos());
             return place.state == State.ADMITTED && place.timeout.toNanos() > needed;
         }
     }
 
     private Deque<Place> queueOf(Place place) {
-        return place.isRelease ? releases : others;
+        return place.kind == Kind.RELEASE ? releases : place.kind == Kind.OTHER ? others : background;
     }
 
     private void admitNext() {
-        while (taken < places && !(releases.isEmpty() && others.isEmpty())) {
-            Place next = (releases.isEmpty() ? others : releases).removeFirst();
+        while (taken < places) {
+            boolean isBackgroundDue = !background.isEmpty() && takenInBackground < Math.max(1, mostShared);
+            Place next = (!releases.isEmpty() ? releases : isBackgroundDue ? background : others).pollFirst();
+            if (next == null) {
+                return;
+            }
             if (next.state == State.WAITING) {
                 admitOrDefer(next, Objects.requireNonNull(keys.get(next.key)));
             }
@@ -151,13 +166,16 @@ final class Admission {
     }
 
     private void admitOrDefer(Place next, Key key) {
-        if (key.taken == 0 || shared < mostShared) {
+        boolean isBackground = next.kind == Kind.BACKGROUND_RELEASE;
+        if ((key.taken == 0 || shared < mostShared) && !(isBackground && key.isReleasedInBackground)) {
+            key.isReleasedInBackground |= isBackground;
+            takenInBackground += isBackground ? 1 : 0;
             shared += key.taken++ > 0 ? 1 : 0;
             taken++;
             waiting--;
             next.state = State.ADMITTED;
             next.signal.complete(null);
-        } else if (next.isRelease) {
+        } else if (next.kind == Kind.RELEASE) {
             key.deferred.addFirst(next);
         } else {
             key.deferred.addLast(next);
@@ -173,13 +191,17 @@ final class Admission {
             waiting--;
         } else {
             taken--;
+            if (place.kind == Kind.BACKGROUND_RELEASE) {
+                takenInBackground--;
+                key.isReleasedInBackground = false;
+            }
             shared -= --key.taken > 0 ? 1 : 0;
         }
         place.state = State.GONE;
         if (--key.calls == 0) {
             keys.remove(place.key);
         }
-        if (place.sentNanos.isPresent() && !place.isRelease) {
+        if (place.sentNanos.isPresent() && place.kind == Kind.OTHER) {
             usualNanos += (clock.nanoTime() - place.sentNanos.getAsLong() - usualNanos) / SMOOTHING;
         }
         if (key.taken == 0 || shared < mostShared) {
@@ -192,7 +214,9 @@ final class Admission {
         for (Place next = deferred.pollFirst(); next != null; next = deferred.pollFirst()) {
             if (next.state == State.WAITING) {
                 queueOf(next).addFirst(next);
-                return;
+                if (next.kind != Kind.BACKGROUND_RELEASE) { // which may have to wait on, and must not hold up the key
+                    return;
+                }
             }
         }
     }
@@ -205,7 +229,7 @@ final class Admission {
     synchronized void beginClose() {
         isClosing = true;
         Stream.concat(others.stream(), keys.values().stream().flatMap(key -> key.deferred.stream()))
-                .filter(place -> !place.isRelease)
+                .filter(place -> place.kind == Kind.OTHER)
                 .forEach(place -> place.signal.complete(null));
     }
 
@@ -217,16 +241,16 @@ final class Admission {
     /** One call's right to send requests. Used by that call's thread. */
     final class Place implements AutoCloseable {
         private final String key;
-        private final boolean isRelease;
+        private final Kind kind;
         private final CompletableFuture<Void> signal = new CompletableFuture<>();
         private State state = State.GONE;
         private Duration timeout;
         private OptionalLong sentNanos = OptionalLong.empty();
         private boolean hasWaited;
 
-        private Place(String key, boolean isRelease, Duration timeout) {
+        private Place(String key, Kind kind, Duration timeout) {
             this.key = key;
-            this.isRelease = isRelease;
+            this.kind = kind;
             this.timeout = timeout;
         }
 

@@ -5,6 +5,7 @@ import io.leasehold.client.ValidityClock.Start;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
+import java.time.Duration;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ final class Attempt {
 
     /** As {@link #start}, of the request that took the place in the queue of the record. */
     final Start joined;
+
+    /** Of its last request. */
+    Duration timeout = Duration.ZERO;
 
     int sends;
     boolean mayHaveHappened;

@@ -143,8 +143,12 @@ final class PendingAcquire {
 
     /** How long one acquire that is sent now may take. A timeout of zero only says that the caller does not wait for another holder. */
     Duration requestTimeout() {
-        Duration left = (timeout.isZero() ? ONE_TRY : Duration.ZERO).plusNanos(timeLeft());
-        return Durations.min(timing.requestTimeout(timeouts.get()), Durations.max(LAST_REQUEST, left));
+        return Durations.min(timing.requestTimeout(timeouts.get()), Durations.max(LAST_REQUEST, timeForRequests()));
+    }
+
+    /** As {@link #timeLeft}, but a caller with a timeout of zero has the time of one try. */
+    Duration timeForRequests() {
+        return (timeout.isZero() ? ONE_TRY : Duration.ZERO).plusNanos(timeLeft());
     }
 
     /** A request has failed after so many nanoseconds. If it was slow, the next one gets more time. */

@@ -190,17 +190,21 @@ final class ProviderConnection implements AutoCloseable {
     /** Blocks until the caller may send an acquire. It closes the place before it makes another call. */
     Admission.Place admit(PendingAcquire caller) throws InterruptedException {
         Duration timeout = caller.requestTimeout();
-        return admit(caller.spec.key(), false, timeout, Durations.max(timeout, Duration.ofNanos(caller.timeLeft())));
+        return admit(
+                caller.spec.key(),
+                Admission.Kind.OTHER,
+                timeout,
+                Durations.max(timeout, Duration.ofNanos(caller.timeLeft())));
     }
 
     Admission.Place admitRelease(String key, Duration timeout) throws InterruptedException {
-        return admit(key, true, timeout, timeout);
+        return admit(key, Admission.Kind.RELEASE, timeout, timeout);
     }
 
-    private Admission.Place admit(String key, boolean isRelease, Duration timeout, Duration limit)
+    private Admission.Place admit(String key, Admission.Kind kind, Duration timeout, Duration limit)
             throws InterruptedException {
         awaitReconnection();
-        Admission.Place place = admission.enter(key, isRelease, timeout, limit);
+        Admission.Place place = admission.enter(key, kind, timeout, limit);
         if (place == null) {
             throw overloaded(key);
         }
@@ -255,8 +259,8 @@ final class ProviderConnection implements AutoCloseable {
         return send("heartbeat of many leases", () -> shared.send(timeout));
     }
 
-    ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
-        try (Admission.Place place = admitRelease(request.key(), timeout)) {
+    ReleaseResult release(ReleaseRequest request, Admission.Kind kind, Duration timeout) throws InterruptedException {
+        try (Admission.Place place = admit(request.key(), kind, timeout, timeout)) {
             return send("release of '" + request.key() + "'", () -> {
                 WriteLeaseProvider opened = provider;
                 // before the connection no request was sent, so there is nothing to release
@@ -288,7 +292,7 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
-        try (Admission.Place place = admit(key, false, timeout, timeout)) {
+        try (Admission.Place place = admit(key, Admission.Kind.OTHER, timeout, timeout)) {
             return read("read of '" + key + "'", () -> connected().inspect(key, place.timeout()));
         }
     }
@@ -297,7 +301,7 @@ final class ProviderConnection implements AutoCloseable {
         if (keys.isEmpty()) {
             return List.of();
         }
-        try (Admission.Place place = admit(keys.get(0), false, READ_TIMEOUT, READ_TIMEOUT)) {
+        try (Admission.Place place = admit(keys.get(0), Admission.Kind.OTHER, READ_TIMEOUT, READ_TIMEOUT)) {
             return read(
                     "read of " + keys.size() + " keys from '" + keys.get(0) + "'",
                     () -> connected().inspectAll(keys, place.timeout()));

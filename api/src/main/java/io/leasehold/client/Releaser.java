@@ -275,7 +275,7 @@ final class Releaser {
         PendingRelease release = new PendingRelease(request, timing, clock.nanoTime());
         try {
             try {
-                send(release, next, timeoutOfCaller(timing, release.since));
+                send(release, next, Admission.Kind.RELEASE, timeoutOfCaller(timing, release.since));
             } catch (LeaseUnavailableException | LeaseOutcomeUnknownException first) {
                 if (timing.isSlow(clock.nanoTime() - release.since)) {
                     throw first;
@@ -291,18 +291,19 @@ final class Releaser {
     /** The first request may have freed the key although the second one surely did not. */
     private void sendAgain(PendingRelease release, LeaseException first) throws InterruptedException {
         try {
-            send(release, Optional.empty(), timeoutOfCaller(release.timing, release.since));
+            send(release, Optional.empty(), Admission.Kind.RELEASE, timeoutOfCaller(release.timing, release.since));
         } catch (LeaseUnavailableException second) {
             throw first instanceof LeaseOutcomeUnknownException ? first : second;
         }
     }
 
-    private void send(PendingRelease release, Optional<NextCaller> next, Duration timeout) throws InterruptedException {
+    private void send(PendingRelease release, Optional<NextCaller> next, Admission.Kind kind, Duration timeout)
+            throws InterruptedException {
         ReleaseRequest request = release.request;
         long sent = clock.nanoTime();
         try {
             if (next.isEmpty()) {
-                confirmed(request, provider.release(request, timeout), false, sent);
+                confirmed(request, provider.release(request, kind, timeout), false, sent);
             } else {
                 ReleaseAndJoinResult both = releaseAndJoin(request, next.get(), timeout);
                 confirmed(request, both.release(), true, sent);
@@ -350,7 +351,7 @@ final class Releaser {
 
     private void retry(PendingRelease release) {
         try {
-            send(release, Optional.empty(), release.timeoutAt(clock.nanoTime()));
+            send(release, Optional.empty(), Admission.Kind.BACKGROUND_RELEASE, release.timeoutAt(clock.nanoTime()));
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             LOG.debug("the release of '{}' is tried again: {}", release.request.key(), e.toString());
             retryLater(release);

@@ -307,9 +307,7 @@ final class WaitQueue {
     }
 
     private Rest ask(PendingAcquire first) throws InterruptedException {
-        if (first.isOverdue() && !first.wasRefused() && threads.queuedRequests() > 0) { // it has waited for a thread
-            throw provider.overloaded(key);
-        }
+
         tellLastMet(first);
         HeldLease lease = acquirer.tryInQueue(first);
         inOutage.reset();
@@ -427,6 +425,8 @@ final class WaitQueue {
                 state = State.TRYING_LAST;
                 if (isTakenAlong) {
                     limitWaitForRelease(caller);
+                } else {
+                    limitWaitForThread(caller);
                 }
                 return;
             }
@@ -434,6 +434,7 @@ final class WaitQueue {
                 state = State.TRYING_LAST; // its turn may have come unseen
                 tryBegan = clock.nanoTime();
                 timer.cancel();
+                limitWaitForThread(caller);
                 next = () -> dispatch(caller);
             } else if (lacksAnswer(caller) && overdue.add(caller)) {
                 next = awaitAnswer(caller);
@@ -442,6 +443,24 @@ final class WaitQueue {
             }
         }
         next.run();
+    }
+
+    /** The last try of an asynchronous caller may stand behind thousands of others. */
+    private void limitWaitForThread(PendingAcquire caller) {
+        if (threads.queuedRequests() > 0) {
+            LeaseScheduler.Timer unused =
+                    threads.scheduler.schedule(() -> dismissUnlessBegun(caller), caller.longestLastRequest());
+        }
+    }
+
+    private void dismissUnlessBegun(PendingAcquire caller) {
+        synchronized (this) {
+            if (callers.peekFirst() != caller || state != State.TRYING_LAST || runningTries > 0) {
+                return;
+            }
+            ticket++;
+        }
+        tried(caller, caller.wasRefused() ? Rest.NONE : noAnswer(caller, provider.overloaded(key)));
     }
 
     /** A release may take longer than the caller's own last request would. */

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,16 @@ class SeveralAddressesTest {
     @ParameterizedTest
     @ValueSource(strings = {"postgresql", "mariadb", "etcd", "mongodb", "s3", "dynamodb"})
     void aClientReachesTheAddressThatAnswers(String store, @TempDir Path directory) throws Exception {
+        assertThat(outputOn(store, directory)).contains("held: true");
+    }
+
+    /** The certificate names the address that answers. */
+    @Test
+    void kubernetesChecksTheCertificateForTheNameAlone(@TempDir Path directory) throws Exception {
+        assertThat(outputOn("kubernetes", directory)).contains("matching store.test");
+    }
+
+    private static String outputOn(String store, Path directory) throws Exception {
         Path hosts =
                 Files.writeString(directory.resolve("hosts"), "127.0.0.2 store.test\n127.0.0.1 store.test localhost\n");
         try (Server server = Suites.SERVERS.get(store).call();
@@ -32,7 +43,7 @@ class SeveralAddressesTest {
 
             Process jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
 
-            assertThat(new String(jvm.getInputStream().readAllBytes(), UTF_8)).contains("held: true");
+            return new String(jvm.getInputStream().readAllBytes(), UTF_8);
         }
     }
 

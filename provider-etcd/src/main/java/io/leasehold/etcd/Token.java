@@ -39,20 +39,22 @@ final class Token {
         }
         // outside the caller's context, whose timeout would end the login of all others
         Context.ROOT.run(() -> {
-            CompletableFuture<String> unused = login.get().whenComplete((token, failure) -> {
-                if (failure == null) {
-                    next.complete(token);
-                } else if (EtcdErrors.isAuthenticationOff(failure)) {
-                    LOG.warn(
-                            "the URI has a password, but etcd's authentication is off; the client logs in when it is turned on");
-                    next.complete(NONE);
-                } else {
-                    next.completeExceptionally(
-                            failure instanceof CompletionException && failure.getCause() != null
-                                    ? failure.getCause()
-                                    : failure);
-                }
-            });
+            CompletableFuture<String> unused = CompletableFuture.completedFuture(login)
+                    .thenCompose(Supplier::get)
+                    .whenComplete((token, failure) -> {
+                        if (failure == null) {
+                            next.complete(token);
+                        } else if (EtcdErrors.isAuthenticationOff(failure)) {
+                            LOG.warn(
+                                    "the URI has a password, but etcd's authentication is off; the client logs in when it is turned on");
+                            next.complete(NONE);
+                        } else {
+                            next.completeExceptionally(
+                                    failure instanceof CompletionException && failure.getCause() != null
+                                            ? failure.getCause()
+                                            : failure);
+                        }
+                    });
         });
         return next;
     }

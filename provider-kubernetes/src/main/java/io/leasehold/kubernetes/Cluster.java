@@ -9,9 +9,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
 
 /** Finds API server, namespace and credentials in the settings. Only a URI without a host takes what is missing from the pod, so its token goes to no other server. */
 final class Cluster {
@@ -110,14 +107,7 @@ final class Cluster {
             requireNoCertificates("'tls' is 'off'");
             return builder;
         }
-        SSLContext context = Tls.required(withAuthority()).context();
-        if (server.getHost().matches("([\\p{Alnum}-]{1,63}\\.)*\\p{Alpha}[\\p{Alnum}-]{0,62}")) {
-            // the certificate is checked for this name also if a request names one of its addresses
-            SSLParameters parameters = context.getDefaultSSLParameters();
-            parameters.setServerNames(List.of(new SNIHostName(server.getHost())));
-            builder.sslParameters(parameters);
-        }
-        return builder.sslContext(context);
+        return builder.sslContext(NamedPeer.of(Tls.required(withAuthority()).context(), server.getHost()));
     }
 
     private ProviderSettings withAuthority() {

@@ -24,6 +24,9 @@ import org.bson.Document;
  */
 final class Commands implements AutoCloseable {
 
+    /** Half of the driver's default pool. */
+    private static final int BORROWED_CONNECTIONS = 50;
+
     private final MongoNamespace namespace;
     private final ReconnectingClient<Driver> clients;
     private final boolean isOwnClient;
@@ -52,7 +55,7 @@ final class Commands implements AutoCloseable {
         this.clients = new ReconnectingClient<>(
                 "leasehold-mongodb", () -> new Driver(client, namespace), driver -> closeClient.run());
         this.isOwnClient = false;
-        this.poolSize = MongoUri.POOL;
+        this.poolSize = BORROWED_CONNECTIONS;
     }
 
     Commands(MongoClientSettings settings, MongoNamespace namespace) {
@@ -75,7 +78,7 @@ final class Commands implements AutoCloseable {
 
     /** The change stream and the flush of the journal each take one more connection. */
     int maxConcurrentRequests() {
-        return poolSize - 2;
+        return Math.max(3, poolSize - 2);
     }
 
     MongoNamespace namespace() {

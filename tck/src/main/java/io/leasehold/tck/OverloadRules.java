@@ -146,7 +146,7 @@ interface OverloadRules {
     }
 
     private static void requireOneTry(Kit kit, LeaseClient client, String name, String when) {
-        assertThatCode(() -> client.tryAcquire(spec(kit, name)).orElseThrow().release())
+        assertThatCode(() -> client.acquire(spec(kit, name), Duration.ZERO).release())
                 .as("one try of a free key %s", when)
                 .doesNotThrowAnyException();
     }

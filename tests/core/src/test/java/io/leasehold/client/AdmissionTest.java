@@ -2,12 +2,14 @@ package io.leasehold.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.testing.ManualClock;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,7 +41,7 @@ class AdmissionTest {
     private List<Admission.Place> takeAll(IntFunction<String> keys) throws InterruptedException {
         List<Admission.Place> places = new ArrayList<>();
         while (true) {
-            Admission.Place next = admission.enter(keys.apply(places.size()), false, SHORT, SHORT);
+            Admission.Place next = admission.enter(keys.apply(places.size()), Admission.Kind.OTHER, SHORT, SHORT);
             if (next == null) {
                 return places;
             }
@@ -46,9 +49,9 @@ class AdmissionTest {
         }
     }
 
-    private Future<Admission.Place> queue(String key, boolean isRelease) {
+    private Future<Admission.Place> queue(String key, Admission.Kind kind) {
         int before = admission.waiting();
-        Future<Admission.Place> call = threads.submit(() -> admission.enter(key, isRelease, LONG, LONG));
+        Future<Admission.Place> call = threads.submit(() -> admission.enter(key, kind, LONG, LONG));
         await().until(() -> admission.waiting() > before);
         return call;
     }
@@ -56,9 +59,9 @@ class AdmissionTest {
     @Test
     void r10_11_releasesGoFirstAndOthersInOrder() throws Exception {
         List<Admission.Place> taken = takeAll(i -> "key/" + i);
-        Future<Admission.Place> first = queue("first", false);
-        Future<Admission.Place> second = queue("second", false);
-        Future<Admission.Place> release = queue("released", true);
+        Future<Admission.Place> first = queue("first", Admission.Kind.OTHER);
+        Future<Admission.Place> second = queue("second", Admission.Kind.OTHER);
+        Future<Admission.Place> release = queue("released", Admission.Kind.RELEASE);
         assertThat(taken).hasSize(6);
 
         taken.get(0).close();
@@ -73,7 +76,7 @@ class AdmissionTest {
     @Test
     void r10_13_keysThatHangLeavePlacesToOthers() throws Exception {
         List<Admission.Place> hanging = takeAll(i -> "hangs");
-        Future<Admission.Place> next = queue("hangs", false);
+        Future<Admission.Place> next = queue("hangs", Admission.Kind.OTHER);
 
         assertThat(hanging).hasSize(3);
         assertThat(takeAll(i -> "hangs too")).hasSize(1);
@@ -88,10 +91,10 @@ class AdmissionTest {
         List<Future<?>> calls = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             String key = "key/" + i % 9;
-            boolean isRelease = i % 5 == 0;
+            Admission.Kind kind = Admission.Kind.values()[i % 5 % 3];
             calls.add(threads.submit(() -> {
                 for (int n = 0; n < 100; n++) {
-                    try (Admission.Place unused = admission.enter(key, isRelease, SHORT, SHORT)) {
+                    try (Admission.Place unused = admission.enter(key, kind, SHORT, SHORT)) {
                         Thread.yield();
                     }
                 }
@@ -108,10 +111,62 @@ class AdmissionTest {
     }
 
     @Test
+    void r10_13_releasesOfManyKeysThatHangLeavePlacesToOthers() throws Exception {
+        Admission.Place first = admission.enter("a", Admission.Kind.BACKGROUND_RELEASE, LONG, LONG);
+        Future<Admission.Place> ofSameKey = queue("a", Admission.Kind.BACKGROUND_RELEASE);
+        assertThat(admission.enter("b", Admission.Kind.BACKGROUND_RELEASE, SHORT, SHORT))
+                .isNotNull();
+        assertThat(admission.enter("c", Admission.Kind.BACKGROUND_RELEASE, SHORT, SHORT))
+                .isNull();
+
+        assertThat(takeAll(i -> "other/" + i)).hasSize(4);
+        first.close();
+        assertThat(ofSameKey.get()).isNotNull();
+    }
+
+    @Test
+    void r10_13_oneKeyNeverTakesBothOfTwoPlaces() throws Exception {
+        Admission small = new Admission(OptionalInt.of(3), new ManualClock(), Admission.Blocking.REAL);
+
+        assertThat(small.enter("a", Admission.Kind.OTHER, SHORT, SHORT)).isNotNull();
+        assertThat(small.enter("a", Admission.Kind.OTHER, SHORT, SHORT)).isNull();
+        assertThat(small.enter("b", Admission.Kind.OTHER, SHORT, SHORT)).isNotNull();
+    }
+
+    @Test
+    void r9_5_anAsynchronousCallThatGetsNoThreadEndsInTime() {
+        ManualClock clock = new ManualClock();
+        CompletableFuture<Long> term = new CompletableFuture<>();
+        Thread test = Thread.currentThread();
+        try (LeaseClient client = LeaseClient.builder()
+                .clock(clock)
+                .provider(context -> RecordStoreProvider.over(
+                                new InMemoryRecordStore(new InMemoryRecordStore.Table(), clock), context)
+                        .build())
+                .open()) {
+            for (int i = 0; i < 32; i++) {
+                var unused = client.acquireAsync(
+                        LeaseSpec.of("order/" + i)
+                                .term(() -> Thread.currentThread().equals(test) ? 1 : term.join()),
+                        LONG);
+            }
+            CompletableFuture<Lease> late = client.acquireAsync("late", Duration.ofSeconds(1));
+
+            clock.advance(Duration.ofSeconds(3));
+
+            Throwable error = catchThrowable(() -> late.get(10, TimeUnit.SECONDS));
+            term.complete(1L);
+            assertThat(error)
+                    .hasCauseInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("overloaded");
+        }
+    }
+
+    @Test
     void closingEndsTheWaitsOfAllButReleases() throws Exception {
         List<Admission.Place> taken = takeAll(i -> "key/" + i);
-        Future<Admission.Place> acquire = queue("wanted", false);
-        Future<Admission.Place> release = queue("released", true);
+        Future<Admission.Place> acquire = queue("wanted", Admission.Kind.OTHER);
+        Future<Admission.Place> release = queue("released", Admission.Kind.RELEASE);
 
         admission.beginClose();
 
