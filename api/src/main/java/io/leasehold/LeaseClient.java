@@ -281,6 +281,11 @@ public interface LeaseClient extends AutoCloseable {
             throw new UnsupportedOperationException("this builder cannot move to another store");
         }
 
+        /** As {@link #movingTo(String)}, with settings that a URI cannot carry, such as an {@code SSLContext}. */
+        default Builder movingTo(ProviderSettings settings) {
+            throw new UnsupportedOperationException("this builder cannot move to another store");
+        }
+
         /** As {@link #movingTo(String)}, over a driver that the application has already. The client closes the provider. */
         default Builder movingTo(ProviderOpener opener) {
             throw new UnsupportedOperationException("this builder cannot move to another store");

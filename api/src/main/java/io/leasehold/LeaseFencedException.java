@@ -14,7 +14,17 @@ public final class LeaseFencedException extends LeaseException {
     private final long currentTerm;
 
     public LeaseFencedException(String key, long attemptedTerm, long currentTerm) {
-        super("term " + attemptedTerm + " for '" + key + "' is behind the published term " + currentTerm);
+        this(key, attemptedTerm, currentTerm, "");
+    }
+
+    /**
+     * Also says what to do.
+     *
+     * @param cure ends the message, unless it is empty
+     */
+    public LeaseFencedException(String key, long attemptedTerm, long currentTerm, String cure) {
+        super("term " + attemptedTerm + " for '" + key + "' is behind the published term " + currentTerm
+                + (cure.isEmpty() ? "" : "; " + cure));
         this.key = key;
         this.attemptedTerm = attemptedTerm;
         this.currentTerm = currentTerm;

@@ -25,6 +25,7 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -77,7 +78,7 @@ final class Acquirer {
         this.leaseIds = leaseIds;
         this.leases = leases;
         this.releaser = releaser;
-        this.lowestTerm = new LowestTerm(provider);
+        this.lowestTerm = new LowestTerm(provider, threads);
     }
 
     /** Tries once for a caller that does not wait. Null if somebody else has the key. */
@@ -95,7 +96,7 @@ final class Acquirer {
             Attempt attempt = next(caller, reclaim, waits && reclaim == Reclaim.NEVER);
             boolean keepsPlace = false;
             try {
-                AcquireResult result = send(attempt);
+                AcquireResult result = sendToOpenStore(attempt);
                 if (result instanceof AcquireResult.Granted turn && isUnconfirmed(turn)) {
                     attempt = attempt.confirming(clock.start());
                     result = send(attempt);
@@ -105,7 +106,13 @@ final class Acquirer {
                 } else if (result instanceof AcquireResult.Fenced fenced) {
                     refused(attempt, Outcome.FENCED, "term " + fenced.attempted() + " behind " + fenced.current());
                     if (!mayAdopt(caller, fenced.current())) {
-                        throw new LeaseFencedException(key, fenced.attempted(), fenced.current());
+                        throw new LeaseFencedException(
+                                key,
+                                fenced.attempted(),
+                                fenced.current(),
+                                caller.spec.followsLowestTerm()
+                                        ? "if the store has lost its lowest term, " + LowestTerm.cure(fenced.current())
+                                        : "");
                     }
                 } else if (result instanceof AcquireResult.Spent spent) {
                     changed = spent.record();
@@ -160,8 +167,7 @@ final class Acquirer {
         } else if (!caller.spec.accepts(1)) {
             return false;
         }
-        boolean unused = lowestTerm.hasReached(
-                term, caller.requestTimeout()); // any term will do, but not in a store that a move has closed
+        boolean unused = lowestTerm.hasReached(term, caller.requestTimeout()); // the next spec then begins with it
         return caller.spec.accepts(term);
     }
 
@@ -228,6 +234,38 @@ final class Acquirer {
         long used = window.length() - clock.remaining(window);
         boolean isSoon = used < timing.ttl().toNanos() / SOON_PART_OF_TTL;
         return isSoon ? inQueue.awaiting() : inQueue.confirming(clock.start());
+    }
+
+    private AcquireResult sendToOpenStore(Attempt attempt) throws InterruptedException {
+        PendingAcquire caller = attempt.caller;
+        boolean isInRecord = attempt.answer != null || attempt.request.turn().isLater();
+        if (provider.isSilent()) {
+            lowestTerm.metOutage();
+        }
+        try {
+            lowestTerm.requireOpen(caller.spec, attempt.request.term(), caller.requestTimeout());
+        } catch (InterruptedException | RuntimeException e) {
+            abandon(attempt, isInRecord, e);
+            throw e;
+        }
+        AcquireResult result = send(attempt);
+        try {
+            lowestTerm.answered(caller.spec, result, caller.requestTimeout());
+        } catch (InterruptedException | RuntimeException e) {
+            abandon(attempt, true, e);
+            throw e;
+        }
+        return result;
+    }
+
+    private void abandon(Attempt attempt, boolean isInRecord, Exception why) {
+        refused(
+                attempt,
+                why instanceof UnsafeBackendException ? Outcome.FENCED : Outcome.UNAVAILABLE,
+                String.valueOf(why.getMessage()));
+        if (isInRecord) {
+            giveUp(attempt);
+        }
     }
 
     private AcquireResult send(Attempt attempt) throws InterruptedException {
@@ -329,7 +367,8 @@ final class Acquirer {
             throw new UnsafeBackendException(
                     "the token granted for '" + guard.key() + "'",
                     guard.token() + ", so the back end lost its memory",
-                    "one above " + highest + ", which was seen before: raise the term");
+                    "one above " + highest + ", which was seen before: raise the term. To do so, "
+                            + LowestTerm.cure(Objects.requireNonNull(highest).term()));
         }
         return leases.granted(attempt.caller, guard, window);
     }

@@ -17,6 +17,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.internal.move.MovingClient;
 import io.leasehold.internal.move.Store;
+import io.leasehold.internal.move.StoreAddress;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
@@ -46,6 +47,12 @@ public final class EngineBuilder implements LeaseClient.Builder {
     final List<LeaseListener> listeners = new ArrayList<>();
     String backEnd = OWN_PROVIDER;
     private @Nullable ProviderOpener opener;
+
+    /** See {@link StoreAddress}. */
+    String address = "";
+
+    /** Runs between a heartbeat that the store has fenced and the loss of its lease. It may block. */
+    Runnable beforeFenced = () -> {};
 
     private @Nullable ProviderOpener newStore;
     private String nameOfNewStore = "the new store";
@@ -90,6 +97,7 @@ public final class EngineBuilder implements LeaseClient.Builder {
     public EngineBuilder settings(ProviderSettings value) {
         provider(context -> WriteLeaseProviderFactory.open(value, context));
         backEnd = value.toString();
+        address = StoreAddress.of(value);
         return this;
     }
 
@@ -118,7 +126,11 @@ public final class EngineBuilder implements LeaseClient.Builder {
 
     @Override
     public EngineBuilder movingTo(String uri) {
-        ProviderSettings settings = ProviderSettings.parse(uri);
+        return movingTo(ProviderSettings.parse(uri));
+    }
+
+    @Override
+    public EngineBuilder movingTo(ProviderSettings settings) {
         movingTo(context -> WriteLeaseProviderFactory.open(settings, context));
         nameOfNewStore = "the new store " + settings;
         return this;
@@ -242,8 +254,9 @@ public final class EngineBuilder implements LeaseClient.Builder {
         ClientName shared = new ClientName(holder);
         String nameOfOld = backEnd.equals(OWN_PROVIDER) ? "the old store" : "the old store " + backEnd;
         return MovingClient.open(
-                () -> part(nameOfOld, old, closesProvider, shared),
-                part(nameOfNewStore, next, true, shared),
+                onFenced -> part(nameOfOld, old, closesProvider, shared, onFenced),
+                address,
+                part(nameOfNewStore, next, true, shared, () -> {}),
                 shared,
                 Optional.ofNullable(callbackExecutor),
                 listeners,
@@ -251,10 +264,11 @@ public final class EngineBuilder implements LeaseClient.Builder {
     }
 
     /** Opens a client of one of the two stores, with the options of this builder. */
-    private Store part(String name, ProviderOpener store, boolean closes, ClientName shared) {
+    private Store part(String name, ProviderOpener store, boolean closes, ClientName shared, Runnable onFenced) {
         EngineBuilder part = new EngineBuilder();
         part.backEnd = name;
         part.opener = store;
+        part.beforeFenced = onFenced;
         part.closesProvider = closes;
         part.callbackExecutor = Runnable::run;
         part.required.addAll(required);

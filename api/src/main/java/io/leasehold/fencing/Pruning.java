@@ -8,7 +8,10 @@ import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.StaleTokenException;
+import io.leasehold.internal.move.MoveRecord;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -25,10 +28,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The store is asked only to spare rightful holders. The floor stays at or below the token of {@link LeaseAdmin#CLEANUP}, which is read first.
  * A key that gets its record later begins above that token. Every other key is found by the scan, and has an entry before the floor rises.
+ *
+ * <p>A lease from before the switch of a move has a token of the old store, which its record does not show. Only its own entry can spare it.
  */
 final class Pruning {
 
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
     private static final LeaseId NO_LEASE = new LeaseId(0, 0);
 
     /** The steps that differ between gates. Each is as durable as the gate when it returns. */
@@ -55,9 +61,16 @@ final class Pruning {
     /** The last grants of those keys, as far as the gate has not seen them. */
     private final Map<String, Fence> unseen = new HashMap<>();
 
+    /** The keys whose holders may have a token of another store, as far as the gate has no entry for them. */
+    private final Set<String> moved = new HashSet<>();
+
+    /** When the move to this store was switched. The wall clocks only decide whom the gate spares. */
+    private final Instant switchedAt;
+
     private @Nullable FencingToken highestForgotten;
 
-    private Pruning(String prefix, LeaseRecord cleanup) {
+    private Pruning(String prefix, LeaseRecord cleanup, Instant switchedAt) {
+        this.switchedAt = switchedAt;
         this.prefix = prefix;
         this.cleanup = cleanup;
     }
@@ -70,17 +83,39 @@ final class Pruning {
         if (cleanup.isEmpty()) {
             return 0;
         }
-        Pruning pruning = new Pruning(prefix, cleanup.get());
+        Optional<LeaseRecord> ofMove = leases.inspect(MoveRecord.KEY);
+        Optional<MoveRecord> move = ofMove.flatMap(MoveRecord::in);
+        if (move.filter(last -> last.step() == MoveRecord.Step.SWITCHING
+                        ? cleanup.get().term() <= last.term()
+                        : !last.isOpen(cleanup.get().term()))
+                .isPresent()) {
+            return 0; // this store does not know all holders
+        }
+        boolean hasMovedHere = move.flatMap(MoveRecord::lastFinished)
+                .filter(MoveRecord::isTarget)
+                .isPresent();
+        Pruning pruning = new Pruning(
+                prefix, cleanup.get(), hasMovedHere ? ofMove.orElseThrow().acquiredAt() : Instant.MIN);
+        Instant now = Instant.ofEpochMilli(leases.clock().wallMillis());
         leases.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
             if (!unreadable.isEmpty()) {
                 throw unreadable.get(0);
             }
-            records.forEach(pruning::keep);
+            records.forEach(record -> pruning.keep(record, now));
         });
         return pruning.prune(entries);
     }
 
-    private void keep(LeaseRecord record) {
+    private void keep(LeaseRecord record, Instant now) {
+        if (record.namesLease()) {
+            kept.add(record.key());
+            if (record.acquiredAt().isBefore(switchedAt)
+                    && !LeaseRules.isMinimumHold(record)
+                    && record.expiresAt().plus(CLOCK_SKEW).isAfter(now)) {
+                moved.add(record.key());
+                return;
+            }
+        }
         Optional<FencingToken> token = record.token().filter(this::isBelowNewKeys);
         if (token.isPresent() && !record.key().equals(LeaseAdmin.CLEANUP)) {
             LeaseId lease = record.leaseId().or(record::lastReleased).orElse(NO_LEASE);
@@ -98,7 +133,7 @@ final class Pruning {
     private long prune(Entries entries) throws Exception {
         entries.forEach(this::survey);
         FencingToken floor = highestForgotten;
-        if (floor == null) {
+        if (floor == null || !moved.isEmpty()) {
             return 0;
         }
         for (Fence grant : unseen.values()) {
@@ -111,6 +146,7 @@ final class Pruning {
     }
 
     private void survey(Fence entry) {
+        moved.remove(entry.key());
         Fence grant = unseen.get(entry.key());
         if (grant != null && grant.token().compareTo(entry.token()) <= 0) {
             unseen.remove(entry.key());

@@ -3,14 +3,18 @@ package io.leasehold.move;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.internal.move.MoveRecord;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.spi.Deadline;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 
 /** What is left to do when the old store is closed, before the new one may decide alone. */
 final class Handover {
@@ -19,7 +23,7 @@ final class Handover {
     private static final String LAST_RUN = "firing";
 
     private static final Duration PAUSE = Duration.ofMillis(200);
-    private static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
+    private static final Duration REPORT_AGAIN = Duration.ofSeconds(10);
 
     private final MoveParty old;
     private final MoveParty next;
@@ -36,22 +40,29 @@ final class Handover {
      *
      * @return the records of those that are still there after two of their ttl
      */
-    List<LeaseRecord> awaitHoldersOfOldAlone() throws InterruptedException {
+    List<LeaseRecord> awaitHoldersOfOldAlone(Consumer<String> progress) throws InterruptedException {
         List<LeaseRecord> left = old.find(this::isHeldInOldAlone);
         Duration longestTtl = left.stream()
                 .map(LeaseRecord::ttl)
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
-        Deadline deadline = new Deadline(
-                Durations.min(longestTtl.multipliedBy(2), LONGEST_WAIT),
-                old.client().clock());
+        Deadline deadline =
+                new Deadline(longestTtl.multipliedBy(2), old.client().clock());
+        Deadline quiet = new Deadline(Duration.ZERO, old.client().clock());
         while (!left.isEmpty()) {
-            boolean isLastRound = deadline.isOver();
-            List<LeaseRecord> still = new ArrayList<>();
-            for (LeaseRecord record : left) {
-                afterTry(record).ifPresent(still::add);
+            if (quiet.isOver()) {
+                quiet = new Deadline(REPORT_AGAIN, old.client().clock());
+                progress.accept("waiting for at most %s until these leases in the old store have ended: '%s' of %s%s"
+                        .formatted(
+                                Durations.text(deadline.left().withNanos(0)),
+                                left.get(0).key(),
+                                left.get(0).holder().orElseThrow(),
+                                left.size() > 1 ? ", and " + (left.size() - 1) + " more" : ""));
             }
-            left = still;
+            boolean isLastRound = deadline.isOver();
+            Queue<LeaseRecord> still = new ConcurrentLinkedQueue<>();
+            old.inParallel(left, record -> afterTry(record).ifPresent(still::add));
+            left = still.stream().sorted(Comparator.comparing(LeaseRecord::key)).toList();
             if (isLastRound || left.isEmpty()) {
                 break;
             }
@@ -70,22 +81,24 @@ final class Handover {
         if (now.isEmpty()) {
             return now;
         }
-        Optional<Lease> freed = old.client()
-                .tryAcquire(old.spec(held.key(), now.get().term(), now.get().attributes()));
+        LeaseSpec spec = old.spec(held.key(), now.get().term(), now.get().attributes());
+        // nobody works under a minimum hold, so one that is long over need not be watched in full
+        Optional<Lease> freed =
+                old.client().tryAcquire(LeaseRules.isMinimumHold(now.get()) ? spec.waitOutDeadHolder() : spec);
         freed.ifPresent(Lease::close);
         return freed.isPresent() ? Optional.empty() : now;
     }
 
     /** Two things outlast a lease: which seats of a group may be taken, and which scheduled run was the last. */
     void copyWhatRecipesRemember() throws InterruptedException {
-        for (LeaseRecord record : old.find(found -> isSizeOfGroup(found) || notesRunInOldAlone(found))) {
+        next.inParallel(old.find(found -> isSizeOfGroup(found) || notesRunInOldAlone(found)), record -> {
             if (isSizeOfGroup(record)) {
                 LeaseRecord unused =
                         next.client().admin().publishTerm(record.key(), move.term() + 1, MoveParty.TIMEOUT);
             } else {
                 copyNote(record);
             }
-        }
+        });
     }
 
     private static boolean isSizeOfGroup(LeaseRecord record) {

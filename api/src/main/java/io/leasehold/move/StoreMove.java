@@ -1,14 +1,20 @@
 package io.leasehold.move;
 
+import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
-import io.leasehold.UnsafeBackendException;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.internal.move.MoveRecord;
 import io.leasehold.internal.move.MoveRecord.Step;
+import io.leasehold.internal.move.StoreAddress;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The operator's side of a move to another store while the applications run. {@code leasehold move} calls it.
@@ -20,23 +26,22 @@ import java.util.Optional;
  *   <li>Deploy all applications with the new store alone.
  * </ol>
  *
- * <p>Until the switch, the way back is to deploy the old configuration. After it, the way back is a move in the other direction. Each method reads all
+ * <p>Until the switch, the way back is {@link #abort}. After it, the way back is a move in the other direction. Each method reads all
  * records of the old store, and blocks meanwhile. After an exception, call the same method again. Not thread-safe.
  */
 public final class StoreMove {
 
-    /** The new store's term is a multiple of this, and leaves the old store half as many to use up until the switch. */
-    private static final long TERM_STEP = 1_000;
-
-    /** Clients that move read the step at least every two seconds. One that has missed it loses its leases. */
+    /** Clients that move read the step at least every two seconds. One of the third release that has missed it loses its leases. */
     private static final Duration UNTIL_ALL_KNOW = Duration.ofSeconds(3);
 
     private final MoveParty old;
     private final MoveParty next;
+    private final boolean isForced;
+    private final Consumer<String> progress;
 
     /** Which stores the applications may use. */
     public enum Phase {
-        /** The move has not begun. */
+        /** The move has not begun, or was aborted. */
         OLD_STORE,
         /** Applications use the old store, or both. */
         BOTH_STORES,
@@ -50,7 +55,7 @@ public final class StoreMove {
      * How a move stands.
      *
      * @param obstacles the records of the keys that keep the next phase from beginning. Before the move, these are held in the new store. Later, they
-     *     are held or waited for in the old store alone
+     *     are held in the old store alone
      */
     public record Status(Phase phase, List<LeaseRecord> obstacles) {
         /** Copies the list. */
@@ -59,14 +64,53 @@ public final class StoreMove {
         }
     }
 
-    private StoreMove(MoveParty old, MoveParty next) {
+    /**
+     * How applications have used a store, by their wall clocks.
+     *
+     * @param keys how many have a record of a grant
+     * @param held how many of them seem to be held now
+     * @param idle the time since the last use; empty without keys
+     */
+    public record Use(long keys, long held, Optional<Duration> idle) {
+        @Override
+        public String toString() {
+            return idle.map(time -> "%d %s, %d held, last used %s ago"
+                            .formatted(keys, keys == 1 ? "key" : "keys", held, rounded(time)))
+                    .orElse("no keys");
+        }
+
+        private static String rounded(Duration time) {
+            return time.toHours() > 1
+                    ? time.toHours() + " h"
+                    : time.toMinutes() > 1 ? time.toMinutes() + " min" : time.toSeconds() + " s";
+        }
+    }
+
+    private StoreMove(MoveParty old, MoveParty next, boolean isForced, Consumer<String> progress) {
         this.old = old;
         this.next = next;
+        this.isForced = isForced;
+        this.progress = progress;
     }
 
     /** Names the stores by a client of each, which the caller closes. Neither client may be one that moves. Sends nothing. */
     public static StoreMove between(LeaseClient oldStore, LeaseClient newStore) {
-        return new StoreMove(new MoveParty(oldStore), new MoveParty(newStore));
+        return new StoreMove(new MoveParty(oldStore), new MoveParty(newStore), false, line -> {});
+    }
+
+    /** {@return a copy that also does what looks like a slip, as {@code --force} does} Each method says what that is. */
+    public StoreMove forced() {
+        return new StoreMove(old, next, true, progress);
+    }
+
+    /** {@return a copy that tells the listener what it does and what it waits for} The lines are for people, and come on the calling thread. */
+    public StoreMove onProgress(Consumer<String> listener) {
+        return new StoreMove(old, next, isForced, listener);
+    }
+
+    /** Reads all records of a store, and sums up how applications have used it. */
+    public static Use useOf(LeaseClient store) throws InterruptedException {
+        return new MoveParty(store).use();
     }
 
     /**
@@ -75,46 +119,37 @@ public final class StoreMove {
      * @throws IllegalArgumentException if the old store is closed by another move, or is the new one of a move that is not switched
      */
     public Status status() throws InterruptedException {
-        Optional<MoveRecord> found = move();
-        if (found.isEmpty()) {
-            return new Status(
-                    Phase.OLD_STORE,
-                    next.find(record ->
-                            next.seemsAlive(record) && !record.attributes().containsKey(MoveRecord.ALSO_HELD)));
-        }
-        MoveRecord move = found.get();
-        if (move.step() == Step.SWITCHED) {
-            return new Status(Phase.NEW_STORE, List.of());
-        }
-        boolean isSwitching = move.step() == Step.SWITCHING
-                || old.move().filter(MoveRecord::isClosed).isPresent();
+        return statusOf(read());
+    }
+
+    private MoveState read() throws InterruptedException {
+        return new MoveState(old.state(), next.state());
+    }
+
+    private Status statusOf(MoveState state) throws InterruptedException {
+        state.requireUsableSource();
         return new Status(
-                isSwitching ? Phase.SWITCHING : Phase.BOTH_STORES,
-                old.find(record -> old.seemsAlive(record) && isUsedInOldAlone(move, record)));
+                state.phase(),
+                switch (state.phase()) {
+                    case OLD_STORE -> new BeginChecks(old, next, state).holdersOfNewStore();
+                    case BOTH_STORES, SWITCHING -> holdersOfOldAlone(state.target());
+                    case NEW_STORE -> List.of();
+                });
     }
 
-    private static boolean isUsedInOldAlone(MoveRecord move, LeaseRecord record) {
-        return move.markIn(record.attributes()).isEmpty()
-                || record.queue().stream()
-                        .anyMatch(waiter -> move.markIn(waiter.attributes()).isEmpty());
-    }
-
-    /** The new store's record, if both stores take part in one move in this direction. */
-    private Optional<MoveRecord> move() throws InterruptedException {
-        Optional<MoveRecord> ofOld = old.move();
-        Optional<MoveRecord> ofNew = next.move()
-                .filter(MoveRecord::isTarget)
-                .filter(target -> ofOld.filter(
-                                source -> !source.isTarget() && source.id().equals(target.id()))
-                        .isPresent());
-        if (ofNew.isEmpty() && ofOld.isPresent()) {
-            try {
-                ofOld.get().requireOpen(old.lowestTerm());
-            } catch (UnsafeBackendException e) {
-                throw new IllegalArgumentException("no move can come from the old store: it has " + e.found(), e);
-            }
-        }
-        return ofNew;
+    /** Waiters are only reported: the place of a dead one stays for as long as the key is held, and the switch empties the queues. */
+    private List<LeaseRecord> holdersOfOldAlone(MoveRecord move) throws InterruptedException {
+        List<LeaseRecord> held = old.find(old::seemsAlive);
+        Predicate<Map<String, String>> isAlone =
+                attributes -> move.markIn(attributes).isEmpty();
+        held.stream()
+                .filter(record -> !isAlone.test(record.attributes()))
+                .flatMap(record -> record.queue().stream()
+                        .filter(waiter -> isAlone.test(waiter.attributes()))
+                        .map(waiter -> "warning: " + waiter.holder() + " waits for '" + record.key()
+                                + "' in the old store alone. If it still runs, the switch locks it out"))
+                .forEach(progress);
+        return held.stream().filter(record -> isAlone.test(record.attributes())).toList();
     }
 
     /**
@@ -122,30 +157,99 @@ public final class StoreMove {
      * somebody holds a key in the new store.
      *
      * @return how the move stands afterwards
-     * @throws IllegalArgumentException if both clients have the same store, or as {@link #status}
+     * @throws IllegalArgumentException if both clients have the same store, or as {@link #status}. Unless {@link #forced}, also if either store takes part
+     *     in another move, or if the new store was used within the last day or later than the old one
      */
     public Status begin() throws InterruptedException {
-        Status before = status();
+        MoveState state = read();
+        Status before = statusOf(state);
         if (before.phase() != Phase.OLD_STORE) {
             return before;
         }
-        old.requireOtherThan(next);
-        if (before.obstacles().isEmpty()) {
-            prepare(LeaseId.random().toString());
-            return status();
+        BeginChecks checks = new BeginChecks(old, next, state);
+        checks.requireNoSwitch();
+        if (!isForced && before.obstacles().isEmpty()) {
+            checks.requireNoOtherMove();
+            checks.requireUnusedNewStore();
         }
-        return before;
+        old.requireOtherThan(next);
+        if (!before.obstacles().isEmpty()) {
+            return before;
+        }
+        prepare(state);
+        return status();
     }
 
-    private MoveRecord prepare(String id) throws InterruptedException {
+    /** Ends the leases in the new store. */
+    private void prepare(MoveState state) throws InterruptedException {
+        String id = state.isPaired() ? state.target().id() : LeaseId.random().toString();
         long ofOld = old.highestTerm();
-        long highest = Math.max(ofOld, next.highestTerm());
-        long term = ((highest + TERM_STEP / 2) / TERM_STEP + 1) * TERM_STEP;
-        MoveRecord move = new MoveRecord(id, true, Step.BOTH, term);
-        next.write(move, term + 1);
-        next.raiseLowestTerm(term);
-        old.write(new MoveRecord(id, false, Step.BOTH, term), ofOld + 1); // last: clients that move wait for it
-        return move;
+        // the new store may have lost the term of the last beginning
+        long ofNew = Math.max(
+                next.highestTerm(), state.old().move().map(MoveRecord::term).orElse(1L));
+        if (!read().equals(state)) { // must follow the scans: from here on, a switch fences these writes
+            throw new LeaseUnavailableException(MoveParty.CHANGED);
+        }
+        long step = MoveRecord.TERM_STEP;
+        long term = ((Math.max(ofOld, ofNew) + step / 2) / step + 1) * step;
+        String address = StoreAddress.of(old.client());
+        MoveRecord source =
+                new MoveRecord(id, false, Step.BOTH, term, address, state.old().lastFinished());
+        // first: a repetition then knows the new store's record as its own, and no switch begins before the last write
+        old.write(source.at(Step.ABORTED), ofOld + 1);
+        next.write(
+                new MoveRecord(id, true, Step.BOTH, term, address, state.next().lastFinished()), term + 1);
+        next.raiseLowestTerm(term, progress);
+        old.write(source, ofOld + 1);
+    }
+
+    /**
+     * Takes the move back. Both stores are then free for other moves, and the new one admits clients of its own if it did so before. It keeps its raised
+     * term. Clients with both stores go on until you deploy them with the old one alone. Changes nothing if no move has begun.
+     *
+     * <p>If {@link #forced}, it takes back the move from the old store and the move to the new one, also if they are not the same, or if only one store answers.
+     *
+     * @return how the move stands afterwards
+     * @throws IllegalArgumentException if the switch has begun, or if a store takes part in another move
+     */
+    public Status abort() throws InterruptedException {
+        Optional<MoveParty.State> ofOld = isForced ? stateIfUp(old) : Optional.of(old.state());
+        Optional<MoveParty.State> ofNew = isForced && ofOld.isPresent() ? stateIfUp(next) : Optional.of(next.state());
+        MoveParty.State unknown = new MoveParty.State(Optional.empty(), 1, 1);
+        MoveState state = new MoveState(ofOld.orElse(unknown), ofNew.orElse(unknown));
+        if (state.phase() == Phase.SWITCHING
+                || state.phase() == Phase.NEW_STORE
+                || MoveState.isSwitching(state.old())
+                || MoveState.isSwitching(state.next())) {
+            throw new IllegalArgumentException(
+                    "the switch has begun, and tokens cannot go back. Finish it with 'leasehold move --switch', and then move in the other direction");
+        }
+        boolean freesOld = state.old().isAt(Step.BOTH);
+        boolean freesNew = state.next().isAt(Step.BOTH);
+        if ((freesOld && state.source().isTarget())
+                || (freesNew && !state.target().isTarget())) {
+            throw new IllegalArgumentException(
+                    "the move leads in the other direction; name the stores as for its --begin");
+        } else if ((freesOld || freesNew) && !state.isPaired() && !isForced) {
+            throw new IllegalArgumentException("the " + (freesOld ? "old" : "new")
+                    + " store takes part in another move; name the stores as for its --begin, or add --force");
+        }
+        if (freesOld) { // first, because a switch fences this write
+            old.write(state.source().at(Step.ABORTED), state.old().recordTerm());
+        }
+        if (freesNew) {
+            next.write(state.target().at(Step.ABORTED), state.next().recordTerm());
+        }
+        return new Status(Phase.OLD_STORE, List.of());
+    }
+
+    private Optional<MoveParty.State> stateIfUp(MoveParty store) throws InterruptedException {
+        try {
+            return Optional.of(store.state());
+        } catch (LeaseUnavailableException e) {
+            progress.accept("the " + (store.equals(old) ? "old" : "new") + " store does not answer: " + e.getMessage());
+            return Optional.empty();
+        }
     }
 
     /**
@@ -157,33 +261,112 @@ public final class StoreMove {
      * @throws IllegalArgumentException if the move has not begun, or as {@link #status}
      */
     public Status switchOver() throws InterruptedException {
-        Status before = status();
+        MoveState state = read();
+        Status before = statusOf(state);
         if (before.phase() == Phase.OLD_STORE) {
-            throw new IllegalArgumentException("no move between these stores has begun");
+            throw new IllegalArgumentException(
+                    "no move between these stores has begun, or it was aborted; run 'leasehold move --begin'");
         } else if (before.phase() == Phase.NEW_STORE
                 || (before.phase() == Phase.BOTH_STORES && !before.obstacles().isEmpty())) {
             return before;
         }
-        MoveRecord move = move().orElseThrow();
-        if (before.phase() == Phase.BOTH_STORES && old.highestTerm() >= move.closingTerm()) {
-            move = prepare(move.id()); // ends the leases in the new store
+        if (before.phase() == Phase.BOTH_STORES
+                && old.highestTerm() >= state.target().closingTerm()) {
+            state = read(); // a second switch may have raised that term
+            if (state.phase() == Phase.BOTH_STORES) {
+                prepare(state);
+            }
+            return switchOver();
         }
-        String id = move.id();
-        long term = move.term();
-        next.raiseLowestTerm(term);
-        old.write(new MoveRecord(id, false, Step.SWITCHING, term), term);
-        next.write(new MoveRecord(id, true, Step.SWITCHING, term), term + 1);
+        MoveRecord move = state.target();
+        next.raiseLowestTerm(move.term(), progress);
+        // one write fences a later abort and shows an earlier one
+        LeaseRecord decided = old.client().admin().publishTerm(MoveRecord.KEY, move.term(), MoveParty.TIMEOUT);
+        if (!MoveRecord.in(decided).equals(state.old().move())) {
+            return switchOver();
+        }
+        return close(state.source(), decided.term(), state.next());
+    }
+
+    private Status close(MoveRecord source, long termInOld, MoveParty.State ofNew) throws InterruptedException {
+        MoveRecord move = ofNew.move().orElseThrow();
+        progress.accept("telling the applications that the new store gives the tokens");
+        old.write(source.at(Step.SWITCHING), termInOld);
+        if (move.oldLeads()) {
+            next.write(move.at(Step.SWITCHING), ofNew.recordTerm());
+        }
         next.pause(UNTIL_ALL_KNOW);
-        old.raiseLowestTerm(move.closingTerm());
+        progress.accept("closing the old store");
+        old.raiseLowestTerm(move.closingTerm(), progress);
 
         Handover handover = new Handover(old, next, move);
-        List<LeaseRecord> left = handover.awaitHoldersOfOldAlone();
+        List<LeaseRecord> left = handover.awaitHoldersOfOldAlone(progress);
         if (!left.isEmpty()) {
             return new Status(Phase.SWITCHING, left);
         }
-        handover.copyWhatRecipesRemember();
-        old.write(new MoveRecord(id, false, Step.SWITCHED, term), term);
-        next.write(new MoveRecord(id, true, Step.SWITCHED, term), term + 1);
+        if (move.needsOldStore()) { // otherwise the new store has later notes
+            progress.accept("copying the last scheduled runs and the sizes of groups");
+            handover.copyWhatRecipesRemember();
+        }
+        old.write(source.at(Step.SWITCHED), termInOld);
+        next.write(move.at(Step.SWITCHED), ofNew.recordTerm());
         return new Status(Phase.NEW_STORE, List.of());
+    }
+
+    /**
+     * Finishes the move when the old store is gone for good, or has lost its data. Blocks until the leases that it has granted have ended, and then lets the
+     * new store decide alone. Open the old store's client with {@link LeaseClient.Builder#connectInBackground()}.
+     *
+     * <p>A store that does not answer cannot be closed. So first make sure that no application can reach it any more. If it does come back,
+     * {@link #switchOver} closes it.
+     *
+     * @param longestTtl of all leases in the old store, including their lock delay. A longer ttl in the new store counts too
+     * @return how the move stands afterwards
+     * @throws IllegalArgumentException if no move to the new store has begun, or if the old store still answers with a move. Unless {@link #forced}, also
+     *     if the move has begun with another URI of the old store
+     */
+    public Status switchWithoutOldStore(Duration longestTtl) throws InterruptedException {
+        if (longestTtl.isNegative() || longestTtl.isZero()) {
+            throw new IllegalArgumentException(
+                    "the longest ttl is " + Durations.text(longestTtl) + "; it must be positive");
+        }
+        MoveParty.State ofNew = next.state();
+        MoveRecord move = ofNew.move()
+                .filter(found -> found.isTarget() && found.step() != Step.ABORTED)
+                .orElseThrow(() -> new IllegalArgumentException("no move to the new store has begun"));
+        if (!isForced && StoreAddress.differ(StoreAddress.of(old.client()), move.source())) {
+            throw new IllegalArgumentException(
+                    "the move has begun with another URI of the old store. Correct it, or add --force");
+        } else if (!move.needsOldStore()) {
+            return new Status(Phase.NEW_STORE, List.of());
+        }
+        boolean unused = answersWithoutMove();
+        Duration ttl = next.find(record -> record.namesLease() && !LeaseRules.isMinimumHold(record)).stream()
+                .map(LeaseRecord::ttl)
+                .reduce(longestTtl, Durations::max);
+        progress.accept("waiting for " + Durations.text(ttl) + ", until all leases of the old store have ended");
+        next.pause(ttl);
+        if (!next.state().move().equals(ofNew.move())) {
+            return switchWithoutOldStore(longestTtl);
+        }
+        next.raiseLowestTerm(move.term(), progress);
+        if (answersWithoutMove()) {
+            return close(
+                    new MoveRecord(move.id(), false, Step.BOTH, move.term(), move.source(), Optional.empty()),
+                    move.term(),
+                    ofNew);
+        }
+        next.write(move.at(Step.SWITCHED), ofNew.recordTerm() + 1); // the higher term fences an abort
+        return new Status(Phase.NEW_STORE, List.of());
+    }
+
+    /** False if the old store does not answer at all. */
+    private boolean answersWithoutMove() throws InterruptedException {
+        Optional<MoveParty.State> state = stateIfUp(old);
+        if (state.flatMap(MoveParty.State::move).isPresent()) {
+            throw new IllegalArgumentException(
+                    "the old store answers and has its data, so use 'leasehold move --switch' alone");
+        }
+        return state.isPresent();
     }
 }

@@ -6,6 +6,7 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.Forgotten;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.CachedLowestTerm;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What operators may do to the leases in a store. Thread-safe. */
-final class StoreAdmin implements LeaseAdmin {
+final class StoreAdmin implements LeaseAdmin, CachedLowestTerm {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreAdmin.class);
 
@@ -122,7 +123,16 @@ final class StoreAdmin implements LeaseAdmin {
     @Override
     public LeaseRecord publishTerm(String key, long term, Duration timeout) throws InterruptedException {
         requireOpen.run();
-        return protocol.publishTerm(Session.requireNoSession(key), requireTerm(term), timeout);
+        return protocol.publishTerm(
+                Session.requireNoSession(key),
+                requireTerm(term),
+                key.equals(CLEANUP) ? Cleanup.UNLISTED : Map.of(),
+                timeout);
+    }
+
+    @Override
+    public Optional<Long> cachedLowestTerm() {
+        return protocol.records.recall(CLEANUP).map(known -> known.record().term());
     }
 
     private static long requireTerm(long term) {
@@ -135,10 +145,8 @@ final class StoreAdmin implements LeaseAdmin {
     @Override
     public long raiseLowestTerm(long term, Duration timeout, Consumer<InvalidLeaseRecordException> unreadable)
             throws InterruptedException {
-        requireOpen.run();
         // must precede the scan: a first grant then either reads this term, or has a record that the scan finds
-        long lowest = protocol.publishTerm(CLEANUP, requireTerm(term), Cleanup.UNLISTED, timeout)
-                .term();
+        long lowest = publishTerm(CLEANUP, term, timeout).term();
         scan.forEachPage("", () -> within(timeout).required("listing the keys"), unreadable, page -> {
             for (RecordScan.Row row : scan.read(page, within(timeout), unreadable)) {
                 if (row.record().term() < lowest && !Session.isSession(row.record())) {

@@ -15,7 +15,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
-import java.nio.charset.StandardCharsets;
+import io.leasehold.internal.AttributeSize;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -330,11 +330,7 @@ public interface WriteLeaseProvider extends LeaseProvider {
         }
 
         private static void requireSmall(Map<String, String> attributes) {
-            int bytes = 0;
-            for (Map.Entry<String, String> attribute : attributes.entrySet()) {
-                bytes += attribute.getKey().getBytes(StandardCharsets.UTF_8).length;
-                bytes += attribute.getValue().getBytes(StandardCharsets.UTF_8).length;
-            }
+            int bytes = AttributeSize.of(attributes);
             if (bytes > MAX_ATTRIBUTE_BYTES) {
                 throw new IllegalArgumentException(
                         "attributes have " + bytes + " UTF-8 bytes; the limit is " + MAX_ATTRIBUTE_BYTES);

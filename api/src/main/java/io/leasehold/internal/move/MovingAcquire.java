@@ -7,9 +7,12 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseEvent.Refused.Outcome;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseFencedException;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
@@ -20,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +55,7 @@ final class MovingAcquire {
     private @Nullable Lease inNew;
     private long termInNew;
     private int termChanges;
+    private final AtomicBoolean isReporting = new AtomicBoolean();
 
     /** A step that may block. */
     private interface Task {
@@ -73,8 +78,8 @@ final class MovingAcquire {
             throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; the minimum is 0");
         }
         CompletableFuture<Lease> unused = result.whenComplete((lease, error) -> pending.cancel(false));
-        Optional<MoveRecord> move = stores.known().filter(stores::isChecked);
-        if (move.isPresent()) {
+        Optional<MoveRecord> move = stores.known();
+        if (move.isPresent() && !awaitsOldStore(move.get())) {
             askNew(move.get());
         } else {
             after(Duration.ZERO, this::begin);
@@ -83,17 +88,30 @@ final class MovingAcquire {
     }
 
     private void begin() throws InterruptedException {
-        askNew(stores.current());
+        MoveRecord move = stores.current();
+        if (awaitsOldStore(move)) {
+            Optional<LeaseRecord> unused = stores.source.inspect(spec.key());
+        }
+        askNew(move);
+    }
+
+    /** A client that is cut from the old store must not take turns in the new one. */
+    private boolean awaitsOldStore(MoveRecord move) {
+        return move.needsOldStore() && stores.source.isSilent();
     }
 
     private void askNew(MoveRecord move) {
         if (!move.needsOldStore()) {
-            await(stores.next, withoutMinimumHold(), this::gotNew, this::fail);
+            await(stores.next, ask(stores.next, withoutMinimumHold()), this::gotNew, this::fail);
             return;
         }
         requireNoOwnTerm();
         long term = Math.max(move.term(), namesTerm() ? spec.term().getAsLong() : termInNew);
-        await(stores.next, withoutMinimumHold().term(term), this::gotNew, error -> refusedByNew(move, error));
+        await(
+                stores.next,
+                ask(stores.next, forNewStore().term(new MoveTerm(term, move.term()))),
+                this::gotNew,
+                error -> refusedByNew(move, error));
     }
 
     private boolean namesTerm() {
@@ -113,7 +131,64 @@ final class MovingAcquire {
         return spec.minimumHold(Duration.ZERO);
     }
 
+    /** The limits begin when the caller has both parts, and its listener hears of the holder in the old store. */
+    private LeaseSpec forNewStore() {
+        LeaseSpec part = LeaseSpec.of(spec.key())
+                .ttl(spec.ttl())
+                .margin(spec.margin())
+                .attributes(spec.attributes())
+                .lockDelay(spec.lockDelay())
+                .onHeldByOther(this::reportLater);
+        part = spec.heartbeatPeriod().map(part::heartbeatPeriod).orElse(part);
+        part = spec.isShortLived() ? part.shortLived() : part;
+        part = spec.waitsOutDeadHolder() ? part.waitOutDeadHolder() : part;
+        return spec.reclaims() ? part.reclaimAs(holder) : part.holder(holder);
+    }
+
+    /** The thread that tries must not block. */
+    private void reportLater(LeaseRecord ofNew) {
+        if (timeout.isZero() || isReporting.getAndSet(true)) {
+            return;
+        }
+        leases.soon(() -> {
+            try {
+                LeaseRecord record = holderBehind(ofNew);
+                if (!result.isDone()) {
+                    spec.onHeldByOther().accept(record);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (RuntimeException | Error e) {
+                result.completeExceptionally(e);
+            } finally {
+                isReporting.set(false);
+            }
+        });
+    }
+
+    /** Whoever has the key in the new store may only be waiting for the holder in the old one. */
+    private LeaseRecord holderBehind(LeaseRecord ofNew) throws InterruptedException {
+        Optional<MoveRecord> move = stores.known().filter(MoveRecord::needsOldStore);
+        try {
+            return move.isEmpty()
+                    ? ofNew
+                    : stores.source
+                            .inspect(spec.key())
+                            .filter(old -> old.namesLease() || old.reservedFor().isPresent())
+                            .map(old -> MovingView.shown(move.get(), old))
+                            .orElse(ofNew);
+        } catch (LeaseUnavailableException | IllegalStateException e) {
+            return ofNew;
+        }
+    }
+
     private void refusedByNew(MoveRecord used, RuntimeException error) throws InterruptedException {
+        if (error instanceof LeaseHeldByOtherException held) {
+            LeaseRecord record = holderBehind(held.record());
+            spec.onHeldByOther().accept(record);
+            fail(new LeaseHeldByOtherException(record, held.retryAfter()));
+            return;
+        }
         if (error instanceof LeaseFencedException fenced && termChanges++ < MOST_TERM_CHANGES) {
             MoveRecord move = stores.current();
             if (!move.equals(used)) {
@@ -140,15 +215,40 @@ final class MovingAcquire {
             finish(first, Optional.empty(), first.token());
             return;
         }
+        if (first.token().term() < move.term()) {
+            throw new LeaseUnavailableException("the move began again while '" + spec.key() + "' was acquired");
+        }
         Map<String, String> attributes = new HashMap<>(spec.attributes());
         attributes.put(MoveRecord.ALSO_HELD, move.mark(first.fence().leaseId()));
         LeaseSpec marked = withoutMinimumHold().attributes(attributes);
-        boolean oldLeads = move.step() == MoveRecord.Step.BOTH;
+        boolean oldLeads = move.oldLeads();
+        OldStoreWait wait = new OldStoreWait(stores, first, spec.ttl());
+        CompletableFuture<Lease> asked =
+                ask(stores.old(), oldLeads ? marked : marked.term(new MoveTerm(move.closingTerm())));
         await(
                 stores.old(),
-                oldLeads ? marked : marked.term(move.closingTerm()),
+                asked,
                 second -> finish(first, Optional.of(second), (oldLeads ? second : first).token()),
-                error -> refusedByOld(move, error));
+                error -> {
+                    if (wait.gaveWay().isPresent()) {
+                        giveWay(first, wait.successor(), wait.gaveWay().get());
+                    } else {
+                        refusedByOld(move, error);
+                    }
+                });
+        wait.watch(asked);
+    }
+
+    private void giveWay(Lease first, Optional<HolderId> successor, LeaseUnavailableException why)
+            throws InterruptedException {
+        try {
+            if (successor.isPresent()) {
+                first.handOver(successor.get());
+            }
+        } catch (LeaseException e) {
+            why.addSuppressed(e);
+        }
+        retryAfter(why);
     }
 
     /** The switch refuses the former term, and closes the old client. */
@@ -157,7 +257,20 @@ final class MovingAcquire {
                 error instanceof LeaseFencedException || error instanceof UnsafeBackendException || stores.isSwitched();
         if (mayBeSwitch && !stores.current().equals(used)) {
             askOld();
+        } else if (error instanceof UnsafeBackendException
+                && stores.source
+                        .move()
+                        .filter(old -> old.leadsTo(used) && old.isClosed())
+                        .isPresent()) {
+            retryAfter(new LeaseUnavailableException(
+                    "the switch has not reached the new store yet; if this lasts, run 'leasehold move --switch' again",
+                    error));
+        } else if (error instanceof LeaseHeldByOtherException held) {
+            fail(new LeaseHeldByOtherException(MovingView.shown(used, held.record()), held.retryAfter()));
         } else {
+            if (error instanceof LeaseUnavailableException || error instanceof LeaseOutcomeUnknownException) {
+                stores.source.metOutage();
+            }
             fail(error);
         }
     }
@@ -199,16 +312,19 @@ final class MovingAcquire {
         void accept(T answer) throws InterruptedException;
     }
 
-    private void await(Store store, LeaseSpec part, Then<Lease> onGrant, Then<RuntimeException> onRefusal) {
-        CompletableFuture<Lease> asked;
+    private CompletableFuture<Lease> ask(Store store, LeaseSpec part) {
         try {
-            asked = store.client().acquireAsync(part, left());
+            return store.client().acquireAsync(part, left());
         } catch (IllegalStateException closed) {
             if (store.equals(stores.next)) {
                 throw closed;
             }
-            asked = CompletableFuture.failedFuture(closed);
+            return CompletableFuture.failedFuture(closed);
         }
+    }
+
+    private void await(
+            Store store, CompletableFuture<Lease> asked, Then<Lease> onGrant, Then<RuntimeException> onRefusal) {
         follow(asked);
         // on a thread of the new client, because the old one may be closing
         CompletableFuture<Lease> unused = asked.whenComplete((lease, error) -> leases.soon(() -> run(() -> {
@@ -263,7 +379,8 @@ final class MovingAcquire {
         if (left().isZero() || result.isDone() || stores.next.client().isClosed()) {
             fail(error);
         } else {
-            after(Durations.min(PAUSE, left()), inNew == null ? this::begin : this::askOld);
+            giveBack(error);
+            after(Durations.min(PAUSE, left()), this::begin);
         }
     }
 

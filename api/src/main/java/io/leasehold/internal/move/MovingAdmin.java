@@ -53,7 +53,7 @@ final class MovingAdmin implements LeaseAdmin {
         MoveRecord move = stores.current();
         if (!move.needsOldStore()) {
             ofNew().scan(prefix, timeout, visitor);
-        } else if (move.step() == MoveRecord.Step.BOTH) {
+        } else if (move.oldLeads()) {
             deciding()
                     .scan(
                             prefix,

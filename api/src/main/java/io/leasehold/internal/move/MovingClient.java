@@ -31,12 +31,20 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A client that holds each key in two stores, until the move between them is switched. From then on it uses the new store alone. Thread-safe. */
 public final class MovingClient implements LeaseClient {
 
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
+
     private static final Duration FOREVER = Duration.ofDays(36_500);
+    private static final Duration TIME_TO_CONNECT = Duration.ofSeconds(5);
+    private static final Duration CONFIRM_AGAIN = Duration.ofSeconds(2);
+    private static final Duration CONFIRM_AGAIN_AFTER_SWITCH = Duration.ofSeconds(30);
 
     private final Stores stores;
     private final MovingLeases leases;
@@ -46,14 +54,21 @@ public final class MovingClient implements LeaseClient {
     private final Optional<ExecutorService> ownThreads;
     private final Set<MovingWatch> watches = ConcurrentHashMap.newKeySet();
 
-    private MovingClient(Optional<Store> old, Store next, Supplier<HolderId> holder, Optional<Executor> callbacks) {
+    private MovingClient(
+            Function<Runnable, Store> old,
+            String address,
+            Store next,
+            Supplier<HolderId> holder,
+            Optional<Executor> callbacks,
+            Duration timeToConnect) {
         this.ownThreads = callbacks.isPresent()
                 ? Optional.empty()
                 : Optional.of(Executors.newCachedThreadPool(MovingClient::daemon));
         this.callbacks = callbacks.orElseGet(ownThreads::orElseThrow);
         this.holder = holder;
         this.leases = new MovingLeases(next.client(), this.callbacks);
-        this.stores = new Stores(old, next, () -> leases.soon(this::followMove));
+        this.stores = new Stores(
+                new OldStore(() -> openOld(old), address), next, timeToConnect, () -> leases.soon(this::followMove));
         this.view = new MovingView(stores);
     }
 
@@ -66,33 +81,25 @@ public final class MovingClient implements LeaseClient {
     /**
      * Opens the client. If it throws, it has closed both stores. Both clients have the same holder, and run their callbacks on the calling thread.
      *
-     * @param old opens the old store, unless the move is switched already
+     * @param old opens the old store, whose client runs the given task before it loses a lease to a higher term
+     * @param address the {@link StoreAddress} of the old store
      * @param waitsForStores whether an outage, or a move that was not begun, fails the opening. Otherwise each call finds that out
      */
     public static LeaseClient open(
-            Supplier<Store> old,
+            Function<Runnable, Store> old,
+            String address,
             Store next,
             Supplier<HolderId> holder,
             Optional<Executor> callbacks,
             List<LeaseListener> listeners,
             boolean waitsForStores) {
-        Optional<Store> opened = Optional.empty();
-        MovingClient client = null;
+        MovingClient client = new MovingClient(
+                old, address, next, holder, callbacks, waitsForStores ? Duration.ZERO : TIME_TO_CONNECT);
         try {
-            Optional<LeaseRecord> record = recordIn(next, waitsForStores);
-            boolean isSwitched = record.flatMap(MoveRecord::in)
-                    .filter(move -> !move.needsOldStore())
-                    .isPresent();
-            opened = isSwitched ? Optional.empty() : Optional.of(old.get());
-            client = new MovingClient(opened, next, holder, callbacks);
-            client.start(record, listeners, waitsForStores);
+            client.start(listeners, waitsForStores);
             return client;
         } catch (InterruptedException | RuntimeException | Error e) {
-            if (client != null) {
-                client.close();
-            }
-            opened.ifPresent(store -> store.client().close());
-            next.client().close();
+            client.close();
             if (e instanceof Error error) {
                 throw error;
             } else if (e instanceof RuntimeException known) {
@@ -103,32 +110,75 @@ public final class MovingClient implements LeaseClient {
         }
     }
 
-    private static Optional<LeaseRecord> recordIn(Store next, boolean waitsForStores) throws InterruptedException {
-        try {
-            return next.ask(client -> client.inspect(MoveRecord.KEY));
-        } catch (LeaseException | IllegalArgumentException e) {
-            if (waitsForStores) {
-                throw e;
-            }
-            return Optional.empty();
-        }
-    }
-
-    private void start(Optional<LeaseRecord> record, List<LeaseListener> listeners, boolean waitsForStores)
-            throws InterruptedException {
+    private void start(List<LeaseListener> listeners, boolean waitsForStores) throws InterruptedException {
         listeners.forEach(listener -> {
             Watch unused = leases.listen(listener);
         });
         Watch unusedOfNew = stores.next.client().listen(leases::onNew);
-        stores.oldIfOpen().ifPresent(old -> {
-            Watch unused = old.client().listen(leases::onEither);
-        });
-        record.ifPresent(stores::learn);
+        try {
+            stores.source.open();
+        } catch (LeaseException | IllegalArgumentException e) {
+            if (!hasFinishedMove()) {
+                throw e;
+            }
+            LOG.warn("the old store cannot confirm the move; deploy with the new store alone: {}", e.toString());
+        }
         if (waitsForStores) {
             MoveRecord unused = stores.current();
+        } else {
+            tryToRead();
         }
+        confirmLater();
         if (!stores.isSwitched()) {
             Watch unused = stores.next.client().watch(MoveRecord.KEY, stores::learn);
+        }
+    }
+
+    private Store openOld(Function<Runnable, Store> opener) {
+        Store old = opener.apply(() -> {
+            if (!stores.hasBegunToSwitch()) { // a paused process may have missed it
+                tryToRead();
+            }
+        });
+        Watch unused = old.client().listen(leases::onEither);
+        return old;
+    }
+
+    private boolean hasFinishedMove() throws InterruptedException {
+        return stores.next
+                .ask(client -> client.inspect(MoveRecord.KEY))
+                .flatMap(MoveRecord::in)
+                .flatMap(MoveRecord::lastFinished)
+                .filter(MoveRecord::isTarget)
+                .isPresent();
+    }
+
+    /** Goes on until the old store has confirmed the move. */
+    private void confirmLater() {
+        if (stores.isConfirmed()) {
+            leases.soon(this::followMove);
+        } else {
+            leases.later(this::confirm, stores.isSwitched() ? CONFIRM_AGAIN_AFTER_SWITCH : CONFIRM_AGAIN);
+        }
+    }
+
+    private void confirm() {
+        try {
+            stores.source.open();
+            tryToRead();
+        } catch (LeaseException | IllegalArgumentException e) {
+            LOG.debug("the old store cannot be opened", e);
+        }
+        confirmLater();
+    }
+
+    private void tryToRead() {
+        try {
+            MoveRecord unused = stores.read();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (LeaseException | IllegalArgumentException | IllegalStateException e) {
+            LOG.debug("the move cannot be read now; the next call reports why", e);
         }
     }
 
@@ -137,9 +187,9 @@ public final class MovingClient implements LeaseClient {
             return;
         }
         watches.forEach(MovingWatch::follow);
-        if (stores.isSwitched()) {
+        if (stores.isSwitched() && stores.isConfirmed()) {
             leases.all().forEach(MovingLease::dropOldPart);
-            stores.closeOld();
+            stores.source.close();
         }
     }
 
@@ -240,7 +290,7 @@ public final class MovingClient implements LeaseClient {
     @Override
     public ProviderTraits traits() {
         ProviderTraits next = stores.next.client().traits();
-        if (stores.isSwitched()) {
+        if (stores.isSwitched() || stores.source.ifOpened().isEmpty()) {
             return next;
         }
         ProviderTraits old = stores.old().client().traits();
@@ -267,7 +317,7 @@ public final class MovingClient implements LeaseClient {
     public void keepLeasesAtShutdown() {
         stores.next.client().keepLeasesAtShutdown();
         if (!stores.isSwitched()) {
-            stores.old().client().keepLeasesAtShutdown();
+            stores.source.ifOpened().ifPresent(old -> old.client().keepLeasesAtShutdown());
         }
     }
 
@@ -282,7 +332,7 @@ public final class MovingClient implements LeaseClient {
             boolean unused = lease.resign();
         });
         watches.forEach(MovingWatch::close);
-        stores.closeOld();
+        stores.source.close();
         stores.next.client().close();
         ownThreads.ifPresent(ExecutorService::shutdown);
     }

@@ -47,7 +47,8 @@ final class MovingWatch implements Watch {
                             key,
                             record -> callbacks.execute(() -> {
                                 if (!isClosed && wanted.equals(followed)) {
-                                    listener.accept(MovingView.shown(move.get(), record));
+                                    listener.accept(
+                                            MovingView.shown(stores.known().orElse(move.get()), record));
                                 }
                             }));
         }

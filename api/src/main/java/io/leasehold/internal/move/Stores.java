@@ -1,48 +1,52 @@
 package io.leasehold.internal.move;
 
+import io.leasehold.FencingToken;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.internal.move.MoveRecord.Step;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The two stores of a client, and what it knows of the move between them. The new store's record of the move decides. Thread-safe. */
+/**
+ * The two stores of a client, and what it knows of the move between them. The new store's record of the move decides, once the old store has confirmed
+ * that the move comes from it. Thread-safe.
+ */
 final class Stores {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
     final Store next;
-    private final Optional<Store> old;
+    final OldStore source;
     private final Runnable onChange;
+
+    /** Until then, an old store that does not answer may only be connecting. */
+    private final Deadline connecting;
+
     private volatile Optional<MoveRecord> known = Optional.empty();
-    private volatile String checkedMove = "";
-    private long generation;
+    private volatile String confirmedMove = "";
+    private volatile String refusedMove = "";
+    private FencingToken lastWrite = new FencingToken(1, 1);
 
     /**
      * Knows nothing of the move yet.
      *
-     * @param old empty if the move was switched before the client opened
      * @param onChange must not block
      */
-    Stores(Optional<Store> old, Store next, Runnable onChange) {
-        this.old = old;
+    Stores(OldStore source, Store next, Duration timeToConnect, Runnable onChange) {
+        this.source = source;
         this.next = next;
+        this.connecting = new Deadline(timeToConnect, next.client().clock());
         this.onChange = onChange;
     }
 
     Store old() {
-        return old.orElseThrow(() -> new UnsafeBackendException(
-                next.name(), "a move to it that began after this client was opened", "a new client"));
-    }
-
-    Optional<Store> oldIfOpen() {
-        return old.filter(store -> !store.client().isClosed());
-    }
-
-    void closeOld() {
-        old.ifPresent(store -> store.client().close());
+        return source.get();
     }
 
     Optional<MoveRecord> known() {
@@ -50,73 +54,128 @@ final class Stores {
     }
 
     boolean isSwitched() {
-        Optional<MoveRecord> move = known;
-        return old.isEmpty() || (move.isPresent() && !move.get().needsOldStore());
+        return known.filter(move -> !move.needsOldStore()).isPresent();
     }
 
     /** Whether the tokens come from the new store, and the old one is being closed or is so already. */
     boolean hasBegunToSwitch() {
-        return isSwitched() || known.filter(move -> move.step() != Step.BOTH).isPresent();
+        return known.filter(move -> !move.oldLeads()).isPresent();
+    }
+
+    /** Whether the old store has confirmed the known move. */
+    boolean isConfirmed() {
+        return known.filter(move -> move.id().equals(confirmedMove)).isPresent();
     }
 
     /** The step that the move had at some instant of this call. After the switch, that needs no request. */
     MoveRecord current() throws InterruptedException {
         Optional<MoveRecord> before = known;
-        if (before.isPresent() && !before.get().needsOldStore()) {
-            return before.get();
+        return before.isPresent() && !before.get().needsOldStore() ? before.get() : read();
+    }
+
+    /** As {@link #current}, but always asks the new store, and the old one until that has confirmed the move. */
+    MoveRecord read() throws InterruptedException {
+        Optional<LeaseRecord> record = next.ask(client -> client.inspect(MoveRecord.KEY));
+        Optional<MoveRecord> told = record.flatMap(MoveRecord::in);
+        if (told.isPresent()) {
+            adopt(ownAmong(movesHere(told.get())), record.orElseThrow());
         }
-        next.ask(client -> client.inspect(MoveRecord.KEY)).ifPresent(this::learn);
-        MoveRecord move = known.orElseThrow(() -> new UnsafeBackendException(
+        return known.orElseThrow(() -> new UnsafeBackendException(
                 next.name(), "no move to it", "'leasehold move --begin' before an application uses both stores"));
-        if (move.needsOldStore() && !move.id().equals(checkedMove)) {
-            requireOldStoreOf(move);
+    }
+
+    /** A finished move still counts when the next one has begun, because its step 4 may be under way. */
+    static List<MoveRecord> movesHere(MoveRecord told) {
+        return Stream.concat(Stream.of(told), told.before().stream())
+                .filter(MoveRecord::isTarget)
+                .toList();
+    }
+
+    private MoveRecord ownAmong(List<MoveRecord> moves) throws InterruptedException {
+        if (moves.isEmpty()) {
+            throw new UnsafeBackendException(
+                    next.name(),
+                    "a move away from it, so the two stores may be swapped",
+                    "the same two stores as for 'leasehold move --begin', in the same order");
         }
-        return move;
+        for (MoveRecord move : moves) {
+            if (move.id().equals(confirmedMove) || comesFromOldStore(move)) {
+                return move;
+            }
+        }
+        throw new UnsafeBackendException(
+                old().name(),
+                "that the move to " + next.name() + " does not come from it",
+                "the same two stores as for 'leasehold move --begin', which has to succeed");
     }
 
-    /** Whether the old store is known to be the right one. */
-    boolean isChecked(MoveRecord move) {
-        return !move.needsOldStore() || move.id().equals(checkedMove);
-    }
-
-    private void requireOldStoreOf(MoveRecord move) throws InterruptedException {
-        Optional<MoveRecord> ofOld;
+    private boolean comesFromOldStore(MoveRecord move) throws InterruptedException {
         try {
-            ofOld = old().ask(client -> client.inspect(MoveRecord.KEY)).flatMap(MoveRecord::in);
+            if (source.isSourceOf(move)) {
+                confirmedMove = move.id();
+                return true;
+            }
+            refuse(move);
+            return false;
+        } catch (LeaseUnavailableException e) {
+            if (move.needsOldStore()) {
+                throw e;
+            }
+            requireProbableSource(move, e);
+            return true;
         } catch (IllegalStateException e) {
-            if (isSwitched()) {
-                return; // which has closed the old client
+            if (move.id().equals(confirmedMove)) {
+                return true; // to another thread, and the switch has closed the old client
             }
             throw e;
         }
-        if (ofOld.filter(other -> !other.isTarget() && other.id().equals(move.id()))
-                .isEmpty()) {
-            throw new UnsafeBackendException(
-                    old().name(),
-                    "that the move to " + next.name() + " does not come from it",
-                    "the same two stores as for 'leasehold move --begin', which has to succeed");
-        }
-        checkedMove = move.id();
     }
 
-    /** Takes a record of the new store, unless a later one is known. The switch is final. Does not block. */
-    void learn(LeaseRecord record) {
-        Optional<MoveRecord> told = MoveRecord.in(record);
-        synchronized (this) {
-            boolean isFinal = known.filter(move -> !move.needsOldStore()).isPresent();
-            if (told.isEmpty() || isFinal || record.generation() <= generation) {
-                return;
-            }
-            generation = record.generation();
-            if (told.equals(known)) {
-                return;
-            }
-            known = told;
+    /** The operator may shut the old store down after the switch. Its address then stands in for its answer. */
+    private void requireProbableSource(MoveRecord move, LeaseUnavailableException outage) {
+        if (move.id().equals(refusedMove) || StoreAddress.differ(source.address, move.source())) {
+            throw new LeaseUnavailableException(
+                    "the move to " + next.name()
+                            + " seems to come from another store. If it is this application's move,"
+                            + " use the new store alone. Otherwise the old store has to answer: " + outage.getMessage(),
+                    outage);
+        } else if (!StoreAddress.match(source.address, move.source()) && !connecting.isOver()) {
+            throw outage;
         }
-        LOG.info(
-                "the move to {} is at the step {}",
-                next.name(),
-                told.get().needsOldStore() ? told.get().step() : Step.SWITCHED);
+    }
+
+    private synchronized void refuse(MoveRecord move) {
+        refusedMove = move.id();
+        known = known.filter(assumed -> !assumed.id().equals(move.id()));
+    }
+
+    /** Takes a record of the new store if it is about the confirmed move. Does not block. */
+    void learn(LeaseRecord record) {
+        MoveRecord.in(record).map(Stores::movesHere).orElse(List.of()).stream()
+                .filter(move -> move.id().equals(confirmedMove))
+                .forEach(move -> adopt(move, record));
+    }
+
+    /** Does nothing if a later record is known. The switch is final. */
+    private void adopt(MoveRecord move, LeaseRecord record) {
+        synchronized (this) {
+            FencingToken write = record.token().orElse(lastWrite);
+            if (isSwitched() || write.compareTo(lastWrite) < 0) {
+                return;
+            }
+            lastWrite = write;
+            if (known.equals(Optional.of(move))) {
+                return;
+            }
+            known = Optional.of(move);
+        }
+        if (move.step() == MoveRecord.Step.ABORTED) {
+            LOG.warn(
+                    "the move to {} is aborted; this client needs both stores until you deploy the old one alone",
+                    next.name());
+        } else {
+            LOG.info("the move to {} is at the step {}", next.name(), move.step());
+        }
         onChange.run();
     }
 }

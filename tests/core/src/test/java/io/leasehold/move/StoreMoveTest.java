@@ -338,7 +338,8 @@ class StoreMoveTest {
             assertThat(there.begin().obstacles()).map(LeaseRecord::key).containsExactly(stranger.key());
             assertThat(there.status().phase()).isEqualTo(Phase.OLD_STORE);
         }
-        there.begin();
+        assertThatThrownBy(there::begin).hasMessageContaining("may be swapped");
+        there.forced().begin();
         assertThatThrownBy(() -> both(first, second).tryAcquire(spec("db").term(7)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll("a term of its own", "leasehold export");

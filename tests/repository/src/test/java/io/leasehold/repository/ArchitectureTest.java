@@ -68,12 +68,12 @@ class ArchitectureTest {
         ARROWS.put(INTERNAL, List.of(ROOT));
         ARROWS.put(ROOT, List.of(INTERNAL));
         ARROWS.put(SPI, List.of(INTERNAL, ROOT));
-        ARROWS.put(MOVING_CLIENT, List.of(ROOT));
+        ARROWS.put(MOVING_CLIENT, List.of(INTERNAL, ROOT, SPI));
         ARROWS.put(MOVE, List.of(ROOT, SPI, RECIPE, MOVING_CLIENT));
-        ARROWS.put(CLIENT, List.of(ROOT, SPI, MOVING_CLIENT));
+        ARROWS.put(CLIENT, List.of(INTERNAL, ROOT, SPI, MOVING_CLIENT));
         ARROWS.put(RECIPE, List.of(ROOT, SPI, CLIENT));
         ARROWS.put(SQL, List.of(ROOT));
-        ARROWS.put(FENCING, List.of(ROOT, SQL));
+        ARROWS.put(FENCING, List.of(ROOT, SPI, SQL, MOVING_CLIENT));
         ARROWS.put(TESTING, List.of(ROOT, SPI, CLIENT, RECORD_STORE));
         ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
         ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));
