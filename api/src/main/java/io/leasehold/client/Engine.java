@@ -11,6 +11,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.internal.move.StoreAddress;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.time.Duration;
 import java.util.Collection;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>An acquire goes this way: the {@link Acquirer} sends the request, and the caller joins the {@link Waiters} if somebody else has the key. A grant becomes a {@link HeldLease}, the
  * {@link KeepAlive} sends its heartbeats, and the {@link Releaser} frees the key in the end.
  */
-final class Engine implements LeaseClient {
+final class Engine implements LeaseClient, StoreAddress.Known {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
@@ -58,6 +59,7 @@ final class Engine implements LeaseClient {
     private final ScheduledTasks tasks;
     private final Recovery recovery;
     private final LeaseClock time;
+    private final String address;
     private final CheckpointHook checkpointHook;
     private final Optional<ShutdownHook> shutdownHook;
     private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
@@ -73,6 +75,7 @@ final class Engine implements LeaseClient {
         this.sweeps = new SweepSchedule(provider, threads);
         this.tasks = new ScheduledTasks(threads, builder.clock());
         this.time = builder.clock();
+        this.address = builder.address;
         this.releaser = new Releaser(provider, threads, clock, calls, leaseIds, new AroundRelease());
         KeepAlive keepAlive =
                 new KeepAlive(provider, threads, clock, random, leaks, this::countHeld, builder.shareFrom);
@@ -231,6 +234,11 @@ final class Engine implements LeaseClient {
         return provider.admin()
                 .orElseThrow(() -> new UnsupportedOperationException(
                         "this provider cannot list its keys, so there is nothing for operators to do"));
+    }
+
+    @Override
+    public String storeAddress() {
+        return address;
     }
 
     @Override

@@ -250,9 +250,13 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     HeartbeatResult heartbeat(Heartbeat heartbeat, Duration timeout) throws InterruptedException {
-        return send(
+        HeartbeatResult result = send(
                 "heartbeat of '" + heartbeat.guard().key() + "'",
                 () -> connected().heartbeat(heartbeat, timeout));
+        if (result instanceof HeartbeatResult.Fenced) {
+            builder.beforeFenced.run();
+        }
+        return result;
     }
 
     Collection<LeaseId> heartbeat(SharedHeartbeat shared, Duration timeout) throws InterruptedException {

@@ -11,6 +11,7 @@ import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
+import io.leasehold.internal.AttributeSize;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -19,7 +20,6 @@ import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseAndJoinResult;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -241,11 +241,9 @@ final class Releaser {
     private static Map<String, String> markedAsMinimumHold(LeaseSpec spec) {
         Map<String, String> marked = new HashMap<>(Acquirer.published(spec));
         marked.put(LeaseSpec.MINIMUM_HOLD, "");
-        int bytes = marked.entrySet().stream()
-                .mapToInt(entry -> (entry.getKey() + entry.getValue()).getBytes(StandardCharsets.UTF_8).length)
-                .sum();
-        if (bytes > AcquireRequest.MAX_ATTRIBUTE_BYTES) {
-            marked.keySet().retainAll(Set.of(LeaseSpec.MINIMUM_HOLD, LeaseSpec.SHORT_LIVED));
+        if (AttributeSize.of(marked) > AcquireRequest.MAX_ATTRIBUTE_BYTES) {
+            marked.keySet()
+                    .retainAll(Set.of(LeaseSpec.MINIMUM_HOLD, LeaseSpec.SHORT_LIVED, AttributeSize.MARK_OF_MOVE));
         }
         return marked;
     }
