@@ -24,6 +24,12 @@ public final class SimulatedClientCode implements ClientCode {
         return new EngineBuilder().random(random);
     }
 
+    /** Does for the client of an old store what {@code movingTo} does. Only for today's build. */
+    public static LeaseClient.Builder beforeFenced(LeaseClient.Builder builder, Runnable task) {
+        ((EngineBuilder) builder).beforeFenced = task;
+        return builder;
+    }
+
     @Override
     public LeaseProvider provider(
             RecordStore store, ProviderContext context, ProviderTraits traits, boolean createsFirst) {

@@ -35,7 +35,7 @@ final class Builds {
 
     /** The classes that each build has for itself. */
     private static final Pattern OWN = Pattern.compile(
-            "io\\.leasehold\\.(client\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
+            "io\\.leasehold\\.(client\\..*|internal\\.move\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
 
     private static final Pattern RECIPES = Pattern.compile("io\\.leasehold\\.recipe\\..*");
 

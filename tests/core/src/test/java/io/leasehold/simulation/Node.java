@@ -18,9 +18,13 @@ final class Node {
     private boolean isGone;
 
     Node(World world, Machine machine, UnaryOperator<LeaseClient.Builder> settings) {
+        this(world, machine, world.chance.among(world.code), settings);
+    }
+
+    Node(World world, Machine machine, ClientCode code, UnaryOperator<LeaseClient.Builder> settings) {
         this.world = world;
         this.machine = machine;
-        this.code = world.chance.among(world.code);
+        this.code = code;
         this.connection = new Connection(world, machine);
         Scenario scenario = world.scenario;
         ProviderOpener opener =

@@ -18,6 +18,9 @@ final class Operator {
     private final Duration timeout;
     private int orders;
 
+    /** What the last raise has answered; 1 while it has not succeeded. The operator does not know if the server loses it later. */
+    private long confirmedTerm = 1;
+
     private interface Command {
         void run(LeaseAdmin admin) throws InterruptedException;
     }
@@ -66,6 +69,7 @@ final class Operator {
     /** After a failover, the server may have lost it. */
     void repeatTerm() {
         if (world.term() > 1 && world.scenario.raisesLowestTerm && !node.isOfRelease()) {
+            confirmedTerm = 1;
             disturb(this::raiseLowestTerm);
         } else if (world.term() > 1) {
             disturb(admin -> admin.publishTerm(World.KEY, world.term(), timeout));
@@ -74,7 +78,7 @@ final class Operator {
 
     /** A raise that has failed must be repeated. Until then, a key may be ahead of the store, and refuse specs that name no term. */
     void finishRaise() {
-        if (world.followsLowestTerm() && world.server.record(LeaseAdmin.CLEANUP).term() < world.term()) {
+        if (world.followsLowestTerm() && confirmedTerm < world.term()) {
             repeatTerm();
         }
     }
@@ -84,6 +88,7 @@ final class Operator {
         long lowest = admin.raiseLowestTerm(world.term(), timeout, unreadable -> {
             throw unreadable;
         });
+        confirmedTerm = Math.max(confirmedTerm, lowest);
         if (!world.safety.wentBackSince(start) && !world.isMixed()) { // first grants of 1a1d4582 ignore it
             world.safety.demandTerm(lowest);
         }

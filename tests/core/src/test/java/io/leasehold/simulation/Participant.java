@@ -1,6 +1,5 @@
 package io.leasehold.simulation;
 
-import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import java.lang.reflect.InvocationTargetException;
@@ -10,9 +9,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 
 /** A process that uses a recipe. Its client blocks in virtual time, and it can be paused between any two calls of the recipe. */
 final class Participant {
@@ -23,6 +19,7 @@ final class Participant {
     final LeaseClient client;
     private final RecipeWorld recipes;
     private final World world;
+    private final VirtualWaits waits;
     private final Map<Object, Object> oldReads = new HashMap<>();
     int turns;
 
@@ -30,6 +27,7 @@ final class Participant {
         this.recipes = recipes;
         this.world = recipes.world;
         this.node = node;
+        this.waits = new VirtualWaits(world.time, node.machine);
         this.client = (LeaseClient) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {LeaseClient.class},
@@ -44,9 +42,9 @@ final class Participant {
             pass(0);
         }
         if (name.equals("acquire")) {
-            return join(node.client.acquireAsync((LeaseSpec) with[0], (Duration) with[1]));
+            return waits.join(node.client.acquireAsync((LeaseSpec) with[0], (Duration) with[1]));
         } else if (name.equals("schedule")) {
-            return virtual(node.client.schedule((Runnable) with[0], (Duration) with[1]));
+            return waits.virtual(node.client.schedule((Runnable) with[0], (Duration) with[1]));
         } else if (name.startsWith("inspect") && recipes.hasOldReads) {
             Object now = invoke(method, with);
             Object old = oldReads.put(with[0], now);
@@ -61,37 +59,6 @@ final class Participant {
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }
-    }
-
-    private Lease join(CompletableFuture<Lease> lease) throws Throwable {
-        await(lease);
-        try {
-            return lease.join();
-        } catch (CompletionException e) {
-            throw e.getCause();
-        }
-    }
-
-    private CompletableFuture<Void> virtual(CompletableFuture<Void> real) {
-        CompletableFuture<Void> virtual = new CompletableFuture<>() {
-            @Override
-            public Void get() throws InterruptedException, ExecutionException {
-                await(this);
-                return super.get();
-            }
-        };
-        CompletableFuture<Void> unused = real.whenComplete((done, error) -> {
-            boolean unusedToo = error == null ? virtual.complete(null) : virtual.completeExceptionally(error);
-        });
-        unused = virtual.whenComplete((done, error) -> real.cancel(false));
-        return virtual;
-    }
-
-    private void await(CompletableFuture<?> future) {
-        world.time.await(wake -> {
-            CompletableFuture<?> unused =
-                    future.whenComplete((value, error) -> world.time.after(0, () -> node.machine.whenAwake(wake)));
-        });
     }
 
     /** Works, or rests. Never returns after a crash. */

@@ -349,10 +349,19 @@ final class Progress {
         }
     }
 
-    /** Each earlier caller of the same process may have to wait as long. */
+    /** They count from when a caller is the first of its process. */
     private int mostOvertakes() {
         int inARow = scenario.notifies == Scenario.Notifies.NOBODY && scenario.threads > 1 ? scenario.localTurns : 1;
-        return inARow * Math.min(scenario.threads, scenario.clients) * (4 * scenario.clients + 20);
+        return inARow * (4 * scenario.clients + 20);
+    }
+
+    private boolean isFirstOfProcess(Application application) {
+        return scenario.threads == 1
+                || waits.keySet().stream()
+                                .filter(other -> other.node == application.node)
+                                .findFirst()
+                                .orElseThrow()
+                        == application;
     }
 
     private void overtake(Application application, Wait wait) {
@@ -361,6 +370,7 @@ final class Progress {
         boolean isTooFar = application.roundTrip > scenario.roundTrip && turn < 2 * application.roundTrip;
         if (application.timeout < Scenario.FOREVER
                 || isTooFar
+                || !isFirstOfProcess(application)
                 || isAfterFault()
                 || isDisturbed(application.node)
                 || application.node.isGone()) {

@@ -28,7 +28,7 @@ final class World {
 
     static final String KEY = "k";
 
-    final VirtualTime time = new VirtualTime();
+    final VirtualTime time;
     final Chance chance;
     final Scenario scenario;
     final List<ClientCode> code;
@@ -50,6 +50,12 @@ final class World {
 
     /** Each process runs one of the given builds. */
     World(Scenario scenario, Chance chance, List<ClientCode> code) {
+        this(scenario, chance, code, new VirtualTime());
+    }
+
+    /** Worlds that share their time are several stores. */
+    World(Scenario scenario, Chance chance, List<ClientCode> code, VirtualTime time) {
+        this.time = time;
         this.scenario = scenario;
         this.chance = chance;
         this.code = code;
