@@ -116,6 +116,8 @@ final class LowestTerm {
         }
         if (result instanceof AcquireResult.Granted granted) {
             admitted.accumulateAndGet(granted.guard().token().term(), Math::max);
+        } else if (result instanceof AcquireResult.HeldByOther held) {
+            admitted.accumulateAndGet(held.record().term(), Math::max);
         }
         long term = known.get();
         if (term == 1) {

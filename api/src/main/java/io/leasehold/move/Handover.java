@@ -54,7 +54,8 @@ final class Handover {
                 quiet = new Deadline(REPORT_AGAIN, old.client().clock());
                 progress.accept("waiting for at most %s until these leases in the old store have ended: '%s' of %s%s"
                         .formatted(
-                                Durations.text(deadline.left().withNanos(0)),
+                                Durations.text(
+                                        Duration.ofSeconds(deadline.left().toSeconds())),
                                 left.get(0).key(),
                                 left.get(0).holder().orElseThrow(),
                                 left.size() > 1 ? ", and " + (left.size() - 1) + " more" : ""));

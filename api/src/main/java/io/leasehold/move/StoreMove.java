@@ -219,6 +219,7 @@ public final class StoreMove {
         MoveState state = new MoveState(ofOld.orElse(unknown), ofNew.orElse(unknown));
         if (state.phase() == Phase.SWITCHING
                 || state.phase() == Phase.NEW_STORE
+                || (ofOld.isEmpty() && state.next().isAt(Step.SWITCHED))
                 || MoveState.isSwitching(state.old())
                 || MoveState.isSwitching(state.next())) {
             throw new IllegalArgumentException(
@@ -233,6 +234,8 @@ public final class StoreMove {
         } else if ((freesOld || freesNew) && !state.isPaired() && !isForced) {
             throw new IllegalArgumentException("the " + (freesOld ? "old" : "new")
                     + " store takes part in another move; name the stores as for its --begin, or add --force");
+        } else if (!freesNew) {
+            state.requireUsableSource();
         }
         if (freesOld) { // first, because a switch fences this write
             old.write(state.source().at(Step.ABORTED), state.old().recordTerm());

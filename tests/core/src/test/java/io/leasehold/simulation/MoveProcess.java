@@ -69,8 +69,8 @@ final class MoveProcess {
             Object ofOld = store.getConstructors()[0].newInstance("the old store", open(old));
             Object ofNew = store.getConstructors()[0].newInstance("the new store", open(next));
             return (LeaseClient) build.loadClass(MovingClient.class.getName())
-                    .getMethod("open", Supplier.class, store, Supplier.class, Optional.class, List.class, boolean.class)
-                    .invoke(null, (Supplier<Object>) () -> ofOld, ofNew, holder, callbacks, List.of(), true);
+                    .getMethod("open", Supplier.class, store, HolderId.class, Optional.class, List.class, boolean.class)
+                    .invoke(null, (Supplier<Object>) () -> ofOld, ofNew, holder.get(), callbacks, List.of(), true);
         } catch (ReflectiveOperationException e) {
             throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e);
         }
