@@ -2,6 +2,7 @@ package io.leasehold.spring.boot;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -15,6 +16,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param gatePruneInterval the longest time between two prunings of an instance
  * @param shareHeartbeatsFrom from how many leases on one request extends them all
  * @param movingTo the URI of the new store, while the leases move there
+ * @param movingToSettings the provider's settings for the new store; leasehold.settings applies only to the old one
+ * @param movingToSslBundle the name of the SSL bundle for the new store
+ * @param movingToDatabase whether the leases move to the application's database, which needs no URI
  * @param useSpringRedis whether the leases are kept in the Redis that spring.data.redis or a service connection names
  * @param strict whether probable mistakes stop the application at its start, instead of being logged as warnings
  */
@@ -26,6 +30,9 @@ record LeaseholdLimits(
         @DefaultValue("1h") Duration gatePruneInterval,
         @DefaultValue("8") int shareHeartbeatsFrom,
         @Nullable String movingTo,
+        @DefaultValue Map<String, String> movingToSettings,
+        @Nullable String movingToSslBundle,
+        @DefaultValue("false") boolean movingToDatabase,
         @DefaultValue("false") boolean useSpringRedis,
         @DefaultValue("false") boolean strict) {
 

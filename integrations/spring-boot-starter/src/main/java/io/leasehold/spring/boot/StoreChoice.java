@@ -35,7 +35,7 @@ record StoreChoice(
         Optional<ProviderOpener> opener = Optional.ofNullable(
                         beans.getBeanProvider(ProviderOpener.class).getIfAvailable())
                 .or(this::replacedDatabase);
-        Optional<String> newStore = Optional.ofNullable(limits.movingTo()).filter(uri -> !uri.isBlank());
+
         if (limits.useSpringRedis() && (opener.isPresent() || properties.uri() != null)) {
             String other = opener.isPresent() ? "a ProviderOpener bean" : "leasehold.uri";
             new ProbableMistakes(environment)
@@ -51,7 +51,8 @@ record StoreChoice(
                 stores.add(settings());
                 builder.settings(stores.get(0));
             }
-            newStore.map(ProviderSettings::parse).ifPresent(stores::add);
+            Optional<ProviderSettings> newStore = newStore();
+            newStore.ifPresent(stores::add);
             newStore.ifPresent(builder::movingTo);
         } catch (IllegalArgumentException e) {
             throw unusable(e);
@@ -111,7 +112,7 @@ record StoreChoice(
     private ProviderSettings settings() {
         Set<String> overridden = properties.settings().keySet();
         Optional<Supplier<SslBundle>> bundle =
-                Optional.ofNullable(properties.ssl().bundle()).map(this::bundle);
+                Optional.ofNullable(properties.ssl().bundle()).map(name -> bundle("leasehold.ssl.bundle", name));
         String uri = properties.uri();
         Supplier<ProviderSettings.Builder> source;
         if (uri != null) {
@@ -131,24 +132,38 @@ record StoreChoice(
                                     "Set it, as in redis://localhost:6379, and add that provider, such as leasehold-provider-redis."
                                             + " With leasehold-provider-jdbc, spring.datasource.url is enough. For the Redis of spring.data.redis, set leasehold.use-spring-redis=true."));
         }
-        ProviderSettings.Builder settings = withOwnSettings(source.get());
-        bundle.map(ReloadingSslContext::of).ifPresent(settings::sslContext);
-        return settings.credentialsFrom(() -> withOwnSettings(source.get()).build())
-                .build();
+        return complete(source, properties.settings(), bundle);
     }
 
-    private ProviderSettings.Builder withOwnSettings(ProviderSettings.Builder settings) {
-        properties.settings().forEach(settings::set);
+    private Optional<ProviderSettings> newStore() {
+        Optional<Supplier<SslBundle>> bundle = Optional.ofNullable(limits.movingToSslBundle())
+                .map(name -> bundle("leasehold.moving-to-ssl-bundle", name));
+        NewStore store = new NewStore(properties, limits, environment, beans);
+        Optional<ProviderSettings> settings =
+                store.source().map(source -> complete(source, limits.movingToSettings(), bundle));
+        settings.ifPresent(store::requireSameStoreInLastStep);
         return settings;
     }
 
-    private Supplier<SslBundle> bundle(String name) {
+    private static ProviderSettings complete(
+            Supplier<ProviderSettings.Builder> source, Map<String, String> own, Optional<Supplier<SslBundle>> bundle) {
+        ProviderSettings.Builder settings = with(own, source.get());
+        bundle.map(ReloadingSslContext::of).ifPresent(settings::sslContext);
+        return settings.credentialsFrom(() -> with(own, source.get()).build()).build();
+    }
+
+    private static ProviderSettings.Builder with(Map<String, String> own, ProviderSettings.Builder settings) {
+        own.forEach(settings::set);
+        return settings;
+    }
+
+    private Supplier<SslBundle> bundle(String property, String name) {
         SslBundles bundles = beans.getBean(SslBundles.class);
         try {
             bundles.addBundleUpdateHandler(name, reloaded -> {}); // or Spring warns that nobody follows the reload
         } catch (NoSuchSslBundleException e) {
             throw new LeaseSetupException(
-                    "leasehold.ssl.bundle names '" + name + "', which does not exist",
+                    property + " names '" + name + "', which does not exist",
                     "Define it below spring.ssl.bundle, or correct the name.",
                     e);
         }

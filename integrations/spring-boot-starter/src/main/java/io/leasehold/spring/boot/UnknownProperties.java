@@ -28,7 +28,7 @@ final class UnknownProperties {
 
     /** Maps and lists, in Spring's uniform form, and the TCK's system properties. */
     private static final Pattern NESTED = Pattern.compile(
-            "(settings|tck)\\..+|leases\\.[^.]+\\.(ttl|minimumhold)|(require|gatepruneprefixes)\\.\\d+");
+            "(settings|movingtosettings|tck)\\..+|leases\\.[^.]+\\.(ttl|minimumhold)|(require|gatepruneprefixes)\\.\\d+");
 
     private static final List<String> KNOWN = Stream.concat(
                     Stream.of("ssl.bundle"),

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderOpener;
+import io.leasehold.ProviderSettings;
+import io.leasehold.move.StoreMove;
 import io.leasehold.redis.RedisLeases;
 import io.leasehold.servers.RedisLauncher;
 import io.leasehold.servers.RunningServer;
@@ -71,6 +73,30 @@ class RedisTest {
                         "spring.ssl.bundle.pem.redis.keystore.certificate=file:" + own,
                         "spring.ssl.bundle.pem.redis.keystore.private-key=file:" + own)
                 .run(context -> requireLease(context.getBean(LeaseClient.class)));
+    }
+
+    @Test
+    void theNewStoreOfAMoveHasItsOwnBundle() throws InterruptedException {
+        Path own = certificates.issue("moving");
+        try (LeaseClient old = LeaseClient.open("local:moves-to-tls");
+                LeaseClient next = LeaseClient.builder()
+                        .settings(ProviderSettings.from(server.uri())
+                                .set("namespace", "moved")
+                                .build())
+                        .open()) {
+            StoreMove.between(old, next).begin();
+            application
+                    .withPropertyValues(
+                            "leasehold.uri=local:moves-to-tls",
+                            "leasehold.moving-to=rediss://127.0.0.1:" + TLS_PORT,
+                            "leasehold.moving-to-settings.namespace=moved",
+                            "leasehold.moving-to-settings.connect-timeout=20s",
+                            "leasehold.moving-to-ssl-bundle=redis",
+                            "spring.ssl.bundle.pem.redis.truststore.certificate=file:" + certificates.authority(),
+                            "spring.ssl.bundle.pem.redis.keystore.certificate=file:" + own,
+                            "spring.ssl.bundle.pem.redis.keystore.private-key=file:" + own)
+                    .run(context -> requireLease(context.getBean(LeaseClient.class)));
+        }
     }
 
     static class OwnClient {
