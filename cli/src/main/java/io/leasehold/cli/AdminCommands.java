@@ -265,6 +265,7 @@ final class AdminCommands {
                 }
                 try (LeaseClient client = open()) {
                     warnOfGaps(content, newTerm);
+                    TermLoss.warn(console, "the store", client);
                     Import run = new Import(console, client.admin(), newTerm);
                     report(run, run.run(content.keys()), newTerm);
                     return run.metDamage() ? ExitCode.INVALID_RECORD : ExitCode.OK;

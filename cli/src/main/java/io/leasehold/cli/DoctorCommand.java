@@ -3,6 +3,7 @@ package io.leasehold.cli;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseException;
@@ -79,6 +80,11 @@ final class DoctorCommand extends ProviderCommand {
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
             List<String> advice = client.admin().advice(TIMEOUT); // before our own heartbeats count
             try {
+                if (client.inspect(LeaseAdmin.CLEANUP)
+                        .filter(cleanup -> cleanup.term() > 1)
+                        .isPresent()) {
+                    TermLoss.warn(console, "the store", client);
+                }
                 measured = measure(client, advice);
             } catch (LeaseException e) {
                 printWithoutMeasurement(advice);

@@ -44,10 +44,43 @@ class MoveCommandTest {
     }
 
     @Test
+    void aBeginningThatLooksSwappedNeedsForceAndCanBeAborted() throws InterruptedException {
+        try (LeaseClient service = LeaseClient.open(store("new"))) {
+            service.acquire("orders").close();
+            Invocation refused = move("--begin");
+            assertThat(refused.exitCode()).isEqualTo(64);
+            assertThat(refused.out()).contains("old store: file:", "no keys", "1 key, 0 held, last used");
+            assertThat(refused.err()).contains("swapped", "--force");
+
+            assertThat(move("--begin", "--force").out()).contains("phase: both-stores");
+            assertThat(move("--abort").out()).contains("phase: old-store");
+            assertThat(service.tryAcquire("orders")).isPresent();
+        }
+    }
+
+    @Test
+    void aMoveAndAnImportWarnOfAStoreThatCanLoseItsTerm() {
+        String file = directory.resolve("leases.jsonl").toString();
+        assertThat(Invocation.of("export", file, "--provider", store("old")).exitCode())
+                .isZero();
+        assertThat(List.of(
+                        Invocation.of("move", "--begin", "--provider", store("old"), "--moving-to", "local:moved"),
+                        Invocation.of("import", file, "--term", "2", "--provider", "local:imported")))
+                .allSatisfy(run -> {
+                    assertThat(run.exitCode()).isZero();
+                    assertThat(run.err()).contains("can lose its lowest term");
+                });
+    }
+
+    @Test
     void wrongUseChangesNothing() {
         assertThat(List.of(
                         move("--switch"),
                         move("--begin", "--switch"),
+                        move("--begin", "--abort"),
+                        move("--force"),
+                        move("--without-old-store", "1s"),
+                        move("--switch", "--without-old-store", "1s"),
                         Invocation.of("move", "--provider", store("old")),
                         Invocation.of("move", "--begin", "--provider", store("old"), "--moving-to", store("old"))))
                 .allSatisfy(

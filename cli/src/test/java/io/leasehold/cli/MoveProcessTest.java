@@ -5,9 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.fencing.FencingGate;
+import io.leasehold.servers.EtcdLauncher;
+import io.leasehold.servers.MongoLauncher;
 import io.leasehold.servers.PostgresLauncher;
 import io.leasehold.servers.RedisLauncher;
 import io.leasehold.servers.RunningServer;
+import io.leasehold.tck.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Processes under load move from Redis to PostgreSQL and back. In each phase, one is killed and one is paused for longer than its ttl. */
+/** Processes under load move from Redis to PostgreSQL and back, and from etcd to MongoDB. In each phase, one is killed and one is paused for longer than its ttl. */
 @Tag("servers")
 @Tag("slow")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -69,6 +72,33 @@ class MoveProcessTest {
             move(postgres.uri(), redis.uri());
             stop();
         }
+        requireOneHolderAtATime(1L, 1_000L, 2_000L);
+    }
+
+    @Test
+    void aMoveFromEtcdToMongoDbOutlastsAnAbort() throws Exception {
+        try (RunningServer etcd = new EtcdLauncher(
+                                Files.createDirectory(directory.resolve("etcd")), "n1", ServerProcess.freePort())
+                        .start();
+                RunningServer mongo = new MongoLauncher(Files.createDirectory(directory.resolve("mongo"))).start()) {
+            deploy(etcd.uri());
+            assertThat(command("--begin", etcd.uri(), mongo.uri()).exitCode()).isZero();
+            deploy(etcd.uri(), mongo.uri());
+            assertThat(command("--abort", etcd.uri(), mongo.uri()).out()).contains("phase: old-store");
+            disturb(etcd.uri(), mongo.uri());
+            deploy(etcd.uri());
+            move(etcd.uri(), mongo.uri());
+            stop();
+        }
+        requireOneHolderAtATime(1L, 2_000L);
+        for (int worker = 0; worker < logs.size(); worker++) {
+            assertThat(directory.resolve("worker-" + worker + ".log"))
+                    .content()
+                    .doesNotContain("UnsafeBackendException");
+        }
+    }
+
+    private void requireOneHolderAtATime(Long... terms) throws Exception {
         List<Span> spans = spans();
         System.out.println(spans.size() + " leases of " + logs.size() + " processes");
         assertThat(overlaps(spans)).isEmpty();
@@ -83,7 +113,7 @@ class MoveProcessTest {
                         .filter(span -> span.resource().equals("orders"))
                         .map(span -> span.fence().token().term())
                         .distinct())
-                .containsExactly(1L, 1_000L, 2_000L);
+                .containsExactly(terms);
     }
 
     @Test
