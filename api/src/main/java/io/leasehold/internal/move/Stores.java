@@ -5,7 +5,6 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +25,7 @@ final class Stores {
     private final Runnable onChange;
 
     /** Until then, an old store that does not answer may only be connecting. */
-    private final Deadline connecting;
+    private final long connectedByNanos;
 
     private volatile Optional<MoveRecord> known = Optional.empty();
     private volatile String confirmedMove = "";
@@ -41,7 +40,7 @@ final class Stores {
     Stores(OldStore source, Store next, Duration timeToConnect, Runnable onChange) {
         this.source = source;
         this.next = next;
-        this.connecting = new Deadline(timeToConnect, next.client().clock());
+        this.connectedByNanos = next.client().clock().nanoTime() + timeToConnect.toNanos();
         this.onChange = onChange;
     }
 
@@ -139,7 +138,8 @@ final class Stores {
                             + " seems to come from another store. If it is this application's move,"
                             + " use the new store alone. Otherwise the old store has to answer: " + outage.getMessage(),
                     outage);
-        } else if (!StoreAddress.match(source.address, move.source()) && !connecting.isOver()) {
+        } else if (!StoreAddress.match(source.address, move.source())
+                && next.client().clock().nanoTime() - connectedByNanos < 0) {
             throw outage;
         }
     }

@@ -68,7 +68,7 @@ class ArchitectureTest {
         ARROWS.put(INTERNAL, List.of(ROOT));
         ARROWS.put(ROOT, List.of(INTERNAL));
         ARROWS.put(SPI, List.of(INTERNAL, ROOT));
-        ARROWS.put(MOVING_CLIENT, List.of(INTERNAL, ROOT, SPI));
+        ARROWS.put(MOVING_CLIENT, List.of(INTERNAL, ROOT));
         ARROWS.put(MOVE, List.of(ROOT, SPI, RECIPE, MOVING_CLIENT));
         ARROWS.put(CLIENT, List.of(INTERNAL, ROOT, SPI, MOVING_CLIENT));
         ARROWS.put(RECIPE, List.of(ROOT, SPI, CLIENT));
