@@ -322,6 +322,15 @@ public final class MovingClient implements LeaseClient {
     }
 
     @Override
+    public int queuedCalls() {
+        return stores.next.client().queuedCalls()
+                + stores.source
+                        .ifOpened()
+                        .map(old -> old.client().queuedCalls())
+                        .orElse(0);
+    }
+
+    @Override
     public boolean isClosed() {
         return stores.next.client().isClosed();
     }
