@@ -1,10 +1,17 @@
 package io.leasehold.move;
 
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.move.MoveRecord;
 import io.leasehold.internal.move.MoveRecord.Step;
 import io.leasehold.move.StoreMove.Use;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Finds the slips with which a beginning would lock running applications out. Wall clocks only decide whether the operator has to insist. */
 record BeginChecks(MoveParty old, MoveParty next, MoveState state) {
@@ -15,8 +22,36 @@ record BeginChecks(MoveParty old, MoveParty next, MoveState state) {
     /** Clients with both stores use them within this time of each other. */
     private static final Duration TOGETHER = Duration.ofMinutes(10);
 
-    List<LeaseRecord> holdersOfNewStore() throws InterruptedException {
-        return mayHaveOwnUsers() ? next.find(next::seemsAlive) : List.of();
+    /** Between its two stores, a client holds a key for a moment in the new one alone. */
+    private static final Duration SECOND_LOOK = Duration.ofSeconds(1);
+
+    /** After an abort, or a loss of the new store's data, clients with both stores still hold keys there. They are no obstacle. */
+    List<LeaseRecord> holdersOfNewStore(boolean isForced) throws InterruptedException {
+        List<LeaseRecord> held = state.next().isOpen() ? next.find(next::seemsAlive) : List.of();
+        Optional<MoveRecord> own = state.old()
+                .move()
+                .filter(move -> !move.isTarget()
+                        && (state.isPaired() || state.next().move().isEmpty()));
+        if (held.isEmpty() || own.isEmpty()) {
+            return held;
+        }
+        if (isForced) {
+            return held.stream()
+                    .filter(record -> record.term() != own.get().term())
+                    .toList();
+        }
+        Set<LeaseId> strangers = held.stream()
+                .flatMap(record -> record.leaseId().stream())
+                .collect(Collectors.toCollection(HashSet::new));
+        next.pause(SECOND_LOOK);
+        for (LeaseRecord record : old.find(LeaseRecord::namesLease)) {
+            own.get().markIn(record.attributes()).ifPresent(strangers::remove);
+            record.queue()
+                    .forEach(waiter -> own.get().markIn(waiter.attributes()).ifPresent(strangers::remove));
+        }
+        return next.find(record -> next.seemsAlive(record)
+                && !LeaseRules.isMinimumHold(record)
+                && record.leaseId().filter(strangers::contains).isPresent());
     }
 
     /** After an abort, the clients that still have both stores are no users of the new one. */

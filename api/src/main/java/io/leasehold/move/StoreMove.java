@@ -119,7 +119,22 @@ public final class StoreMove {
      * @throws IllegalArgumentException if the old store is closed by another move, or is the new one of a move that is not switched
      */
     public Status status() throws InterruptedException {
-        return statusOf(read());
+        MoveState state = read();
+        if (mayHaveLostSource(state)) {
+            progress.accept("warning: only the new store knows of a move. " + MoveRecord.IF_SOURCE_IS_LOST);
+        }
+        return statusOf(state);
+    }
+
+    /** Whether the new store has a move that may come from the old one, although that has no record of any. */
+    private boolean mayHaveLostSource(MoveState state) {
+        return state.old().move().isEmpty()
+                && state.next()
+                        .move()
+                        .filter(move -> move.isTarget()
+                                && move.step() != Step.ABORTED
+                                && !StoreAddress.differ(StoreAddress.of(old.client()), move.source()))
+                        .isPresent();
     }
 
     private MoveState read() throws InterruptedException {
@@ -131,7 +146,7 @@ public final class StoreMove {
         return new Status(
                 state.phase(),
                 switch (state.phase()) {
-                    case OLD_STORE -> new BeginChecks(old, next, state).holdersOfNewStore();
+                    case OLD_STORE -> new BeginChecks(old, next, state).holdersOfNewStore(isForced);
                     case BOTH_STORES, SWITCHING -> holdersOfOldAlone(state.target());
                     case NEW_STORE -> List.of();
                 });
@@ -219,7 +234,8 @@ public final class StoreMove {
         MoveState state = new MoveState(ofOld.orElse(unknown), ofNew.orElse(unknown));
         if (state.phase() == Phase.SWITCHING
                 || state.phase() == Phase.NEW_STORE
-                || (ofOld.isEmpty() && state.next().isAt(Step.SWITCHED))
+                || ((ofOld.isEmpty() || mayHaveLostSource(state))
+                        && state.next().isAt(Step.SWITCHED))
                 || MoveState.isSwitching(state.old())
                 || MoveState.isSwitching(state.next())) {
             throw new IllegalArgumentException(
@@ -264,11 +280,13 @@ public final class StoreMove {
      * @throws IllegalArgumentException if the move has not begun, or as {@link #status}
      */
     public Status switchOver() throws InterruptedException {
+        progress.accept("looking for holders in the old store alone");
         MoveState state = read();
         Status before = statusOf(state);
         if (before.phase() == Phase.OLD_STORE) {
             throw new IllegalArgumentException(
-                    "no move between these stores has begun, or it was aborted; run 'leasehold move --begin'");
+                    "no move between these stores has begun, or it was aborted; run 'leasehold move --begin'"
+                            + (mayHaveLostSource(state) ? ". " + MoveRecord.IF_SOURCE_IS_LOST : ""));
         } else if (before.phase() == Phase.NEW_STORE
                 || (before.phase() == Phase.BOTH_STORES && !before.obstacles().isEmpty())) {
             return before;
@@ -292,7 +310,7 @@ public final class StoreMove {
     }
 
     private Status close(MoveRecord source, long termInOld, MoveParty.State ofNew) throws InterruptedException {
-        MoveRecord move = ofNew.move().orElseThrow();
+        MoveRecord move = ofNew.move().orElseThrow().from(StoreAddress.of(old.client()));
         progress.accept("telling the applications that the new store gives the tokens");
         old.write(source.at(Step.SWITCHING), termInOld);
         if (move.oldLeads()) {
@@ -321,7 +339,7 @@ public final class StoreMove {
      * new store decide alone. Open the old store's client with {@link LeaseClient.Builder#connectInBackground()}.
      *
      * <p>A store that does not answer cannot be closed. So first make sure that no application can reach it any more. If it does come back,
-     * {@link #switchOver} closes it.
+     * a second call closes it.
      *
      * @param longestTtl of all leases in the old store, including their lock delay. A longer ttl in the new store counts too
      * @return how the move stands afterwards
@@ -341,7 +359,7 @@ public final class StoreMove {
             throw new IllegalArgumentException(
                     "the move has begun with another URI of the old store. Correct it, or add --force");
         } else if (!move.needsOldStore()) {
-            return new Status(Phase.NEW_STORE, List.of());
+            return closeIfBack(move, ofNew);
         }
         boolean unused = answersWithoutMove();
         Duration ttl = next.find(record -> record.namesLease() && !LeaseRules.isMinimumHold(record)).stream()
@@ -354,13 +372,31 @@ public final class StoreMove {
         }
         next.raiseLowestTerm(move.term(), progress);
         if (answersWithoutMove()) {
-            return close(
-                    new MoveRecord(move.id(), false, Step.BOTH, move.term(), move.source(), Optional.empty()),
-                    move.term(),
-                    ofNew);
+            return closeEmptied(move, ofNew);
         }
         next.write(move.at(Step.SWITCHED), ofNew.recordTerm() + 1); // the higher term fences an abort
         return new Status(Phase.NEW_STORE, List.of());
+    }
+
+    /** The move is finished, but the old store may have come back, and is then open. */
+    private Status closeIfBack(MoveRecord move, MoveParty.State ofNew) throws InterruptedException {
+        Optional<MoveParty.State> ofOld = stateIfUp(old);
+        if (ofOld.isEmpty()) {
+            return new Status(Phase.NEW_STORE, List.of());
+        } else if (ofOld.get().move().isPresent()) {
+            return switchOver();
+        } else if (!isForced && !StoreAddress.match(StoreAddress.of(old.client()), move.source())) {
+            throw new IllegalArgumentException(
+                    "the move is finished, and does not tell whether it came from this old store. To close that store, add --force");
+        }
+        return closeEmptied(move, ofNew);
+    }
+
+    private Status closeEmptied(MoveRecord move, MoveParty.State ofNew) throws InterruptedException {
+        return close(
+                new MoveRecord(move.id(), false, Step.BOTH, move.term(), move.source(), Optional.empty()),
+                move.term(),
+                ofNew);
     }
 
     /** False if the old store does not answer at all. */

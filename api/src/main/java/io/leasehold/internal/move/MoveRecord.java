@@ -32,6 +32,10 @@ public record MoveRecord(
     /** The attribute of a lease in the old store whose holder has the key in the new one too. It names the move and the lease there. */
     public static final String ALSO_HELD = AttributeSize.MARK_OF_MOVE;
 
+    /** Ends a message about an old store that does not know the move. */
+    public static final String IF_SOURCE_IS_LOST =
+            "If the old store has lost its data, close it with 'leasehold move --switch --without-old-store TTL'";
+
     /** How far the move is. */
     public enum Step {
         /** The move is taken back, or its beginning is not complete. Clients that still have both stores go on as in {@link #BOTH}. */
@@ -99,6 +103,11 @@ public record MoveRecord(
     /** {@return the same move at another step} */
     public MoveRecord at(Step next) {
         return new MoveRecord(id, isTarget, next, term, source, next == Step.SWITCHED ? Optional.empty() : before);
+    }
+
+    /** {@return the same move with that address of the old store, unless it has one} The third release recorded none. */
+    public MoveRecord from(String address) {
+        return source.isEmpty() ? new MoveRecord(id, isTarget, step, term, address, before) : this;
     }
 
     /** {@return the last move of this store that was switched} */

@@ -69,16 +69,20 @@ final class OldStore {
     boolean isSourceOf(MoveRecord target) throws InterruptedException {
         Optional<MoveRecord> own = move();
         if (own.isEmpty()) { // the closed store may have been wiped
-            return !target.needsOldStore() && StoreAddress.match(address, target.source()) && isUnused();
+            return !target.needsOldStore() && StoreAddress.match(address, target.source()) && isUnused(target);
         }
         return own.get().leadsTo(target)
                 || own.get().before().filter(last -> last.leadsTo(target)).isPresent();
     }
 
-    private boolean isUnused() throws InterruptedException {
+    /** A late write of a client with both stores is no use. */
+    private boolean isUnused(MoveRecord move) throws InterruptedException {
         AtomicBoolean isUnused = new AtomicBoolean(true);
         get().client().admin().scan("", PAGE_TIMEOUT, (records, damaged) -> {
-            if (!records.isEmpty() || !damaged.isEmpty()) {
+            if (records.stream()
+                            .anyMatch(record -> record.generation() > 0
+                                    && move.markIn(record.attributes()).isEmpty())
+                    || !damaged.isEmpty()) {
                 isUnused.set(false);
             }
         });

@@ -105,7 +105,8 @@ final class Stores {
         throw new UnsafeBackendException(
                 old().name(),
                 "that the move to " + next.name() + " does not come from it",
-                "the same two stores as for 'leasehold move --begin', which has to succeed");
+                "the same two stores as for 'leasehold move --begin', which has to succeed. "
+                        + MoveRecord.IF_SOURCE_IS_LOST);
     }
 
     private boolean comesFromOldStore(MoveRecord move) throws InterruptedException {

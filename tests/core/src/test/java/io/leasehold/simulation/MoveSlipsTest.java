@@ -183,6 +183,52 @@ class MoveSlipsTest {
     }
 
     @Test
+    void aClosedStoreThatComesBackEmptyAllowsNoAbortAndIsClosedAgain() {
+        play(() -> {
+            begin();
+            switchOver();
+            loseData(old);
+
+            assertThatThrownBy(move(old, next)::abort).hasMessageContaining("the switch has begun");
+            assertThatThrownBy(move(old, next)::switchOver).hasMessageContaining("--without-old-store");
+            move(old, next).switchWithoutOldStore(WAIT);
+
+            requireRefused(only(old), KEY);
+            use(both(), KEY);
+        });
+    }
+
+    @Test
+    void aLeaderWithBothStoresDoesNotHinderANewBeginning() {
+        play(() -> {
+            begin();
+            LeaseClient client = both();
+            use(client, KEY);
+            loseData(next);
+            Lease leader = client.acquire(spec("leader"), WAIT);
+
+            assertThat(move(old, next).forced().begin().phase()).isEqualTo(Phase.BOTH_STORES);
+            leader.close();
+        });
+    }
+
+    @Test
+    void afterAnAbortAHolderOfTheNewStoreAloneIsAnObstacle() {
+        play(() -> {
+            begin();
+            Lease ofBoth = both().acquire(KEY, WAIT);
+            move(old, next).abort();
+            Lease stranger = only(next).acquire(spec("stranger"), WAIT);
+
+            assertThat(move(old, next).begin().obstacles())
+                    .extracting(LeaseRecord::key)
+                    .containsExactly("stranger");
+            moves.time.pass(30);
+            assertThat(List.of(ofBoth, stranger)).allMatch(Lease::isHeld);
+        });
+    }
+
+    @Test
     void aStandbyThatIsCutFromTheOldStoreGivesWay() {
         play(() -> {
             begin();
