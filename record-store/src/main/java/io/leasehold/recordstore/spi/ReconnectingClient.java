@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the requests of a blocking driver that has a pool of connections, and replaces that pool when it has gone silent (rule 10.12). After the restart
+ * Sends the requests of a blocking driver that has a pool of connections, and replaces that pool when it has gone silent. After the restart
  * of a NAT gateway, each idle connection of a pool would otherwise cost one request its whole timeout. Thread-safe.
  *
  * <p>If a request is overdue, and the driver's client has answered nothing since it was sent, this class opens a second client and sends a probe over it.
