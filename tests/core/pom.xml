@@ -61,7 +61,7 @@
         </property>
       </activation>
       <properties>
-        <test.argLine>-Xms512m -Xmx512m -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
+        <test.argLine>-Xms512m -Xmx2g -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
       </properties>
     </profile>
     <!-- From Java 24 on, the simulation runs on virtual threads, which is several times faster. ./verify rest names such a JVM if there is one. -->
