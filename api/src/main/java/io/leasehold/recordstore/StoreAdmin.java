@@ -123,11 +123,7 @@ final class StoreAdmin implements LeaseAdmin, CachedLowestTerm {
     @Override
     public LeaseRecord publishTerm(String key, long term, Duration timeout) throws InterruptedException {
         requireOpen.run();
-        return protocol.publishTerm(
-                Session.requireNoSession(key),
-                requireTerm(term),
-                key.equals(CLEANUP) ? Cleanup.UNLISTED : Map.of(),
-                timeout);
+        return protocol.publishTerm(Session.requireNoSession(key), requireTerm(term), timeout);
     }
 
     @Override
@@ -145,8 +141,10 @@ final class StoreAdmin implements LeaseAdmin, CachedLowestTerm {
     @Override
     public long raiseLowestTerm(long term, Duration timeout, Consumer<InvalidLeaseRecordException> unreadable)
             throws InterruptedException {
+        requireOpen.run();
         // must precede the scan: a first grant then either reads this term, or has a record that the scan finds
-        long lowest = publishTerm(CLEANUP, term, timeout).term();
+        long lowest = protocol.publishTerm(CLEANUP, requireTerm(term), Cleanup.UNLISTED, timeout)
+                .term();
         scan.forEachPage("", () -> within(timeout).required("listing the keys"), unreadable, page -> {
             for (RecordScan.Row row : scan.read(page, within(timeout), unreadable)) {
                 if (row.record().term() < lowest && !Session.isSession(row.record())) {
