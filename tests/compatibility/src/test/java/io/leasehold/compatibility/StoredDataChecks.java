@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.leasehold.Capability;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.Lease;
@@ -104,7 +105,11 @@ abstract class StoredDataChecks {
             Build.Result imported = Build.inThisJvm("import", "--provider", to, "--term", "" + term, export);
 
             assertThat(imported.requireSuccess()).contains("the lowest term is now " + term);
-            assertThat(imported.err()).isEmpty();
+            if (target.traits().capabilities().contains(Capability.SURVIVES_RESTART)) {
+                assertThat(imported.err()).isEmpty();
+            } else {
+                assertThat(imported.err()).hasLineCount(1).contains("can lose its lowest term");
+            }
             assertThat(target.admin().list("", Sample.TIMEOUT))
                     .allMatch(record -> record.term() == term)
                     .map(LeaseRecord::key)
