@@ -25,6 +25,7 @@ import java.util.Optional;
  *
  * <p>After a write without an answer, the record is read to find out what became of it. If the version has changed, the write was either applied, and
  * the record shows it, or it never will be. If the version has not changed, the write may still arrive: then nobody knows the outcome of the call.
+ * The same holds if {@link RecordStore#create} has only got as far as a record without a grant.
  *
  * <p>If a {@link Session} keeps the lease, it is read after the record. Whoever changes the lease of somebody else writes the session first, on the
  * version that it has judged, and then the record, on the version from before that. So the holder cannot extend the lease unnoticed.
@@ -201,13 +202,15 @@ abstract class CasLoop<R> {
 
     private Found found(Optional<Stored> answer) throws InterruptedException {
         Version version = answer.map(Stored::version).orElse(Version.ABSENT);
-        if (doubt.filter(write -> write.expected().equals(version)).isPresent()) {
+        LeaseRecord record = answer.map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(key));
+        boolean mayBeHalfCreated = limits.guard().isPresent() && Protocol.isUnused(record);
+        if (doubt.filter(write -> write.expected().equals(version) || mayBeHalfCreated)
+                .isPresent()) {
             throw outcomeUnknown("it may still be applied");
         }
         isRead = true;
         isRefused = false;
         limits = FirstGrant.Limits.NONE;
-        LeaseRecord record = answer.map(Stored::record).orElseGet(() -> LeaseRecord.neverUsed(key));
         learn(record, version);
         answer.ifPresent(expiry::saw);
         Optional<SessionSnapshot> snapshot = Optional.empty();

@@ -279,6 +279,9 @@ public interface RecordStore extends AutoCloseable {
      * true at one instant: the token comes from that record, and is too low if the key was used and forgotten since. The write is as durable as that
      * of any grant.
      *
+     * <p>A store may also run these steps in order, and stop at the first that fails: compare the cleanup's version, create {@link
+     * LeaseRecord#neverUsed} with the grant's {@code acquiredAt} as its {@code expiresAt}, compare again, and write the grant on that record's version.
+     *
      * @param cleanup the version of that record; never {@link Version#ABSENT}
      * @return the new version, or a refusal. A refusal may tell the record of the key or, if the key has none, the record of the cleanup
      * @throws Exception see {@link #compareAndSet}

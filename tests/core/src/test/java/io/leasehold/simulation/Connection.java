@@ -30,12 +30,14 @@ final class Connection implements RecordStore {
     private final Scenario scenario;
     private final Machine machine;
     private final ServerLife life;
+    private final boolean canCreate;
     private final List<Watch> watches = new ArrayList<>();
     private final Deque<CompletableFuture<Void>> waitingForConnection = new ArrayDeque<>();
     private int freeConnections = Integer.MAX_VALUE;
     private long highestVersion = 1;
 
-    Connection(World world, Machine machine) {
+    Connection(World world, Machine machine, boolean isReleased) {
+        this.canCreate = world.scenario.canCreate && !(isReleased && world.scenario.createsInSteps);
         this.world = world;
         this.server = world.server;
         this.scenario = world.scenario;
@@ -68,11 +70,14 @@ final class Connection implements RecordStore {
 
     @Override
     public boolean canCreate(String key) {
-        return scenario.canCreate;
+        return canCreate;
     }
 
     @Override
     public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws IOException {
+        if (scenario.createsInSteps) {
+            return exchange("grant", timeout, new CreationInSteps(world, machine, record, cleanup)::run);
+        }
         long start = life.now().start();
         return write(
                 "grant",
@@ -149,8 +154,12 @@ final class Connection implements RecordStore {
         freeConnections = scenario.connections;
     }
 
-    /** A request keeps its connection until its answer or its timeout. */
     private <T> T call(String what, Duration timeout, Supplier<T> request) throws IOException {
+        return exchange(what, timeout, reply -> reply.accept(request.get()));
+    }
+
+    /** A request keeps its connection until its answer or its timeout. */
+    private <T> T exchange(String what, Duration timeout, Consumer<Consumer<T>> request) throws IOException {
         Duration left = timeout;
         if (freeConnections > 0) {
             freeConnections--;
@@ -176,7 +185,7 @@ final class Connection implements RecordStore {
         }
     }
 
-    private <T> T send(String what, Duration timeout, Supplier<T> request) throws IOException {
+    private <T> T send(String what, Duration timeout, Consumer<Consumer<T>> request) throws IOException {
         CompletableFuture<Optional<Answer<T>>> first = new CompletableFuture<>();
         world.time.await(wake -> {
             Consumer<Optional<Answer<T>>> end = answer -> machine.whenAwake(() -> {
@@ -190,11 +199,12 @@ final class Connection implements RecordStore {
             world.network.send(new Message(machine, Leg.REQUEST, what), () -> {
                 if (server.isUp()) {
                     server.requests++;
-                    Answer<T> answer =
-                            new Answer<>(request.get(), server.epoch(), server.micros(), server.startMicros());
-                    world.network.send(new Message(machine, Leg.ANSWER, what), () -> {
-                        timer.cancel();
-                        end.accept(Optional.of(answer));
+                    request.accept(value -> {
+                        Answer<T> answer = new Answer<>(value, server.epoch(), server.micros(), server.startMicros());
+                        world.network.send(new Message(machine, Leg.ANSWER, what), () -> {
+                            timer.cancel();
+                            end.accept(Optional.of(answer));
+                        });
                     });
                 }
             });

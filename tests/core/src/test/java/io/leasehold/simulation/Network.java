@@ -14,7 +14,9 @@ final class Network {
     enum Leg {
         REQUEST,
         ANSWER,
-        NOTIFICATION
+        NOTIFICATION,
+        /** From one statement of a batch to the next, within the server. */
+        STATEMENT
     }
 
     /** A message. {@code what} is read, grant, heartbeat, release, join, write, delete or list. */
@@ -36,6 +38,14 @@ final class Network {
             for (double delay : fates.of(message)) {
                 time.after(delay, delivery);
             }
+        }
+    }
+
+    /** A batch goes on without its client. It can stall or break off, but no statement runs twice. */
+    void nextStatement(Message message, Runnable statement) {
+        double[] delays = fates.of(message);
+        if (delays.length > 0) {
+            time.after(Math.max(0, delays[0] - message.machine().roundTrip / 2), statement);
         }
     }
 

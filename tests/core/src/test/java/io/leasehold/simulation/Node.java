@@ -25,7 +25,7 @@ final class Node {
         this.world = world;
         this.machine = machine;
         this.code = code;
-        this.connection = new Connection(world, machine);
+        this.connection = new Connection(world, machine, Builds.isReleased(code));
         Scenario scenario = world.scenario;
         ProviderOpener opener =
                 context -> code.provider(connection, context, scenario.traits(), scenario.refusalsShowRecord);

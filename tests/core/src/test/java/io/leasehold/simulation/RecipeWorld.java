@@ -55,6 +55,7 @@ final class RecipeWorld {
         scenario.notifies = chance.among(List.of(Notifies.values()));
         scenario.hasAges = chance.of(0.5);
         scenario.canCreate = chance.of(0.6);
+        scenario.createsInSteps = !scenario.hasAges;
         scenario.refusalsShowRecord = scenario.notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.5);
         scenario.clients = (int) chance.among(3, 6, 10);
         scenario.ttl = 6;

@@ -40,6 +40,9 @@ final class Scenario {
     /** Whether the store compares the record of the cleanup together with a first grant. */
     boolean canCreate;
 
+    /** Whether that is a batch of statements, between which other requests are served. As MongoDB. */
+    boolean createsInSteps;
+
     /** Whether first grants begin at the number of the store's last write, and some keys may have no session. As Kubernetes. */
     boolean numbersWrites;
 
@@ -169,6 +172,7 @@ final class Scenario {
     /** Adds guarded first grants and short-lived keys. They draw nothing from the seed's chance, so all else stays as it was chosen. */
     void addNewKeys(long seed) {
         canCreate = seed % 3 != 0;
+        createsInSteps = seed % 3 == 1 && !hasEpochs;
         numbersWrites = forgetsKeys && !canCreate && !hasEpochs;
         plainOneIn = seed % 7 < 2 ? Integer.MAX_VALUE : seed % 7 == 2 ? 2 : 1;
     }

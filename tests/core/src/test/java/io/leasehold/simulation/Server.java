@@ -92,7 +92,7 @@ final class Server {
         return rows.keySet().stream().filter(key -> key.startsWith(prefix)).toList();
     }
 
-    private boolean has(String key, Version expected) {
+    boolean has(String key, Version expected) {
         return row(key).map(Row::version).orElse(0L) == expected.number();
     }
 

@@ -93,6 +93,7 @@ class SimulationTest {
                         "records deleted",
                         "records of short-lived keys deleted",
                         "first grants refused for an old floor",
+                        "first grants in steps",
                         "restores",
                         "grants after a deletion by hand",
                         "raised terms forgotten",
