@@ -30,6 +30,11 @@ final class LeaseDocument {
         return new Document(KEY, key).append(VERSION, version.text());
     }
 
+    /** A conditional statement for the command {@code update}. */
+    static Document update(String key, Version expected, Document change) {
+        return new Document("q", having(key, expected)).append("u", change);
+    }
+
     static Stored read(String key, Document document) {
         LeaseRecord record = RecordCodec.decode(key, text(key, document, RECORD).getBytes(UTF_8));
         return new Stored(record, new Version(text(key, document, VERSION)));

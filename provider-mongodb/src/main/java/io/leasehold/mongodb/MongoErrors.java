@@ -15,6 +15,7 @@ import org.bson.Document;
 final class MongoErrors {
 
     static final int DUPLICATE_KEY = 11_000;
+    static final int IMMUTABLE_FIELD = 66;
     static final int VALIDATION_FAILED = 121;
 
     private static final int UNAUTHORIZED = 13;

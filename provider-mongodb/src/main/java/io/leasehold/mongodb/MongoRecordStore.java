@@ -180,18 +180,31 @@ final class MongoRecordStore implements RecordStore {
         // A replacement, because then the change stream brings the record without a further read.
         Document command = expected.equals(Version.ABSENT)
                 ? commands.command("insert").append("documents", List.of(document))
-                : commands.command("update")
-                        .append(
-                                "updates",
-                                List.of(new Document("q", LeaseDocument.having(key, expected)).append("u", document)));
-        return write(command, new Write(key, expected, record).isHeartbeat(), timeout)
+                : commands.command("update").append("updates", List.of(LeaseDocument.update(key, expected, document)));
+        return write(command, new Write(key, expected, record).isHeartbeat(), timeout) > 0
                 ? Written.as(next)
                 : Written.REFUSED;
     }
 
+    /** Behind a router, the two documents may be on different shards. An imitation may run a batch in another way. */
+    @Override
+    public boolean canCreate(String key) {
+        return deployment.kind() != Deployment.Kind.SHARDED
+                && deployment.imitation().isEmpty();
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout)
+            throws InterruptedException {
+        Version next = new Version(UUID.randomUUID().toString());
+        List<Document> batch = FirstGrantBatch.of(key, record, next, cleanup);
+        Document command = commands.command("update").append("updates", batch).append("ordered", true);
+        return write(command, false, timeout) == batch.size() ? Written.as(next) : Written.REFUSED;
+    }
+
     @Override
     public boolean delete(String key, Version expected, Duration timeout) throws InterruptedException {
-        return write(deletion(Map.of(key, expected)), false, timeout);
+        return write(deletion(Map.of(key, expected)), false, timeout) > 0;
     }
 
     @Override
@@ -208,8 +221,8 @@ final class MongoRecordStore implements RecordStore {
         return commands.command("delete").append("deletes", deletes);
     }
 
-    /** Sends a write once, and returns whether it has changed a document. */
-    private boolean write(Document command, boolean isHeartbeat, Duration timeout) throws InterruptedException {
+    /** Sends a write once, and returns how many documents it has matched or inserted. */
+    private long write(Document command, boolean isHeartbeat, Duration timeout) throws InterruptedException {
         Document answer;
         try {
             answer = concerns.checked(
@@ -230,11 +243,11 @@ final class MongoRecordStore implements RecordStore {
                 throw new LeaseUnavailableException(
                         "the validator of " + commands.namespace() + " refuses the record; remove it", cause);
             }
-            if (cause.getCode() != MongoErrors.DUPLICATE_KEY) {
+            if (cause.getCode() != MongoErrors.DUPLICATE_KEY && cause.getCode() != MongoErrors.IMMUTABLE_FIELD) {
                 throw cause;
             }
         }
-        return answer.get("n", Number.class).longValue() > 0;
+        return answer.get("n", Number.class).longValue();
     }
 
     @Override

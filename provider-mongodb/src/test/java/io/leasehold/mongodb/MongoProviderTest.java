@@ -15,6 +15,7 @@ import com.mongodb.event.CommandStartedEvent;
 import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the TCK cannot know: the application's client, unsafe collections, and the errors that only MongoDB has. */
 @Tag("servers")
@@ -153,6 +155,58 @@ class MongoProviderTest {
                         .find(new Document("_id", "key"))
                         .first())
                 .containsOnlyKeys("_id", "version", "record");
+    }
+
+    @Test
+    void aNewKeyTakesOneRequest() throws Exception {
+        try (LeaseClient leases = leases()) {
+            leases.acquire("first", TIMEOUT).release();
+            sent.clear();
+            try (Lease second = leases.acquire(LeaseSpec.of("second").ttl(Duration.ofHours(1)), TIMEOUT)) {
+                assertThat(second.isHeld()).isTrue();
+                assertThat(sent("find", "insert", "update")).hasSize(1);
+            }
+        }
+    }
+
+    /** Sends the batch in two parts. Between them, the key is used and deleted. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aDeletionBetweenTwoStatementsStopsAFirstGrant(int statementsBefore) throws Exception {
+        try (RecordStore store = store()) {
+            useAndDelete("other");
+            Version cleanup =
+                    store.read(LeaseAdmin.CLEANUP, TIMEOUT).orElseThrow().version();
+            Version granted = new Version("granted");
+            List<Document> batch = FirstGrantBatch.of("key", RECORD, granted, cleanup);
+            assertThat(matches(batch.subList(0, statementsBefore))).isEqualTo(statementsBefore);
+            useAndDelete("key");
+            assertThat(store.read("key", TIMEOUT)).isEmpty();
+            assertThat(statementsBefore + matches(batch.subList(statementsBefore, batch.size())))
+                    .isLessThan(batch.size());
+            assertThat(store.read("key", TIMEOUT).stream().map(Stored::version)).doesNotContain(granted);
+        }
+    }
+
+    @Test
+    void aFirstGrantWritesNothingIfTheRecordOfTheCleanupIsGone() throws Exception {
+        try (RecordStore store = store()) {
+            assertThat(store.create("key", RECORD, new Version("gone"), TIMEOUT).version())
+                    .isEmpty();
+            assertThat(server.database().getCollection(name).countDocuments()).isZero();
+        }
+    }
+
+    private void useAndDelete(String key) throws InterruptedException {
+        try (LeaseClient leases = leases()) {
+            leases.acquire(LeaseSpec.of(key).shortLived(), TIMEOUT).release();
+        }
+    }
+
+    private int matches(List<Document> statements) {
+        return server.database()
+                .runCommand(new Document("update", name).append("updates", statements))
+                .getInteger("n");
     }
 
     @Test
