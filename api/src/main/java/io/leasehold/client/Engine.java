@@ -13,6 +13,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
 import io.leasehold.internal.move.StoreAddress;
 import io.leasehold.spi.WriteLeaseProvider;
+import java.lang.StackWalker.StackFrame;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -136,14 +137,14 @@ final class Engine implements LeaseClient, StoreAddress.Known {
 
     private PendingAcquire caller(LeaseSpec spec, Duration timeout) {
         calls.requireNotClosed();
-        return new PendingAcquire(spec, timeout, provider.traits(), holder.get(), clock, leaks);
+        return new PendingAcquire(spec, timeout, provider.traits(), holder.get(), clock);
     }
 
     @Override
     public Optional<Lease> tryAcquire(LeaseSpec spec) throws InterruptedException {
         PendingAcquire caller = caller(spec, PendingAcquire.ONE_TRY);
         HeldLease lease = waiters.tryAcquire(caller);
-        return lease == null ? Optional.empty() : Optional.of(leases.handle(lease, caller));
+        return lease == null ? Optional.empty() : Optional.of(leases.handle(lease, callSite()));
     }
 
     @Override
@@ -153,27 +154,31 @@ final class Engine implements LeaseClient, StoreAddress.Known {
 
     @Override
     public Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
-        PendingAcquire caller = caller(spec, timeout);
-        return leases.handle(waiters.acquire(caller), caller);
+        StackFrame callSite = callSite(); // before the wait, so that it does not lengthen the turn of a busy key
+        return leases.handle(waiters.acquire(caller(spec, timeout)), callSite);
+    }
+
+    private @Nullable StackFrame callSite() {
+        return leaks.callSite(clock.nanoTime());
     }
 
     @Override
     public CompletableFuture<Lease> acquireAsync(LeaseSpec spec, Duration timeout) {
         PendingAcquire caller = caller(spec, timeout);
         CompletableFuture<Lease> told = new CompletableFuture<>();
-        enqueue(caller, told);
+        enqueue(caller, told, callSite());
         return told;
     }
 
-    private void enqueue(PendingAcquire caller, CompletableFuture<Lease> told) {
+    private void enqueue(PendingAcquire caller, CompletableFuture<Lease> told, @Nullable StackFrame callSite) {
         recovery.remember(caller, told);
         CompletableFuture<HeldLease> unused = caller.result.whenComplete((lease, error) -> {
             Optional<PendingAcquire> stay = waiters.stayAfter(caller, error);
             if (stay.isPresent()) {
-                enqueue(stay.get(), told);
+                enqueue(stay.get(), told, callSite);
                 recovery.forget(caller);
             } else {
-                threads.complete(() -> complete(told, caller, lease, error));
+                threads.complete(() -> complete(told, caller, callSite, lease, error));
             }
         });
         // whoever ends the future, also by orTimeout or complete, waits no longer
@@ -187,6 +192,7 @@ final class Engine implements LeaseClient, StoreAddress.Known {
     private void complete(
             CompletableFuture<Lease> told,
             PendingAcquire caller,
+            @Nullable StackFrame callSite,
             @Nullable HeldLease lease,
             @Nullable Throwable error) {
         if (lease == null) {
@@ -195,7 +201,7 @@ final class Engine implements LeaseClient, StoreAddress.Known {
             releaser.giveBackInBackground(lease);
             told.completeExceptionally(new LeaseUnavailableException("'" + caller.spec.key()
                     + "' was granted, but no thread could tell the caller in time; the key was given back"));
-        } else if (!told.complete(leases.handle(lease, caller))) {
+        } else if (!told.complete(leases.handle(lease, callSite))) {
             releaser.giveBackInBackground(lease);
         }
     }

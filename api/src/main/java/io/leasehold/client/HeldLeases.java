@@ -8,6 +8,7 @@ import io.leasehold.LeaseId;
 import io.leasehold.LossReason;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import java.lang.StackWalker.StackFrame;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,10 +77,10 @@ final class HeldLeases {
     }
 
     /** Gives the lease to the application, and starts its heartbeats. */
-    Lease handle(HeldLease lease, PendingAcquire caller) {
+    Lease handle(HeldLease lease, @Nullable StackFrame callSite) {
         keepAlive.start(lease);
         HeldLease.Handle handle = new HeldLease.Handle(lease, releaser, keepAlive);
-        leaks.track(handle, lease, caller.callSite);
+        leaks.track(handle, lease, callSite);
         return handle;
     }
 

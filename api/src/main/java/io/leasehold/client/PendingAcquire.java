@@ -12,7 +12,6 @@ import io.leasehold.client.Piggyback.LocalTurns;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
-import java.lang.StackWalker.StackFrame;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
@@ -36,7 +35,6 @@ final class PendingAcquire {
     final Timing timing;
     final HolderId holder;
     private final Deadline deadline;
-    final @Nullable StackFrame callSite;
     final long calledAt;
     private final ValidityClock clock;
 
@@ -75,13 +73,7 @@ final class PendingAcquire {
     private @Nullable BlockingQueue<Runnable> tries;
 
     /** Refuses what does not fit together before any traffic (rules 13.2, 13.3). */
-    PendingAcquire(
-            LeaseSpec spec,
-            Duration timeout,
-            ProviderTraits traits,
-            HolderId ofClient,
-            ValidityClock clock,
-            LeakDetector leaks) {
+    PendingAcquire(LeaseSpec spec, Duration timeout, ProviderTraits traits, HolderId ofClient, ValidityClock clock) {
         this.deadline = clock.deadlineAfter(timeout);
         this.spec = spec;
         this.timing = Timing.of(spec, traits);
@@ -93,7 +85,6 @@ final class PendingAcquire {
 
         this.clock = clock;
         this.calledAt = clock.nanoTime();
-        this.callSite = leaks.callSite(calledAt);
         this.turns = new TurnStatistics(clock);
         this.silentHolder = null;
     }
@@ -105,7 +96,6 @@ final class PendingAcquire {
         this.holder = caller.holder;
         this.clock = caller.clock;
         this.calledAt = caller.calledAt;
-        this.callSite = caller.callSite;
         this.deadline = clock.deadlineAfter(silentHolder.longestStay());
         this.turns = new TurnStatistics(clock);
         this.silentHolder = silentHolder;

@@ -14,15 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /** The fields of a stored JSON object, each read as one type or refused by name. */
 final class Fields {
 
     /** The integers that every JSON reader keeps exact. */
     static final long MAX_EXACT = (1L << 53) - 1;
-
-    private static final Pattern COUNT = Pattern.compile("0|[1-9][0-9]{0,18}");
 
     private static final int SHOWN = 80;
 
@@ -78,26 +75,32 @@ final class Fields {
     /** A number from 0 to 2^63-1 as a decimal text without leading zeros. */
     long count(String name, long least) {
         String text = text(name);
-        String expected = "a decimal text from " + least + " to " + Long.MAX_VALUE;
-        if (!COUNT.matcher(text).matches()) {
-            throw invalid(name, '"' + text + '"', expected);
+        long value = decimal(text);
+        if (value < 0) {
+            throw invalid(name, '"' + text + '"', "a decimal text from " + least + " to " + Long.MAX_VALUE);
         }
+        return inRange(name, value, least, Long.MAX_VALUE);
+    }
+
+    /** Negative unless the text is a number as Java writes it: without a plus, leading zeros or the digits of other scripts. */
+    private static long decimal(String text) {
         try {
-            return inRange(name, Long.parseLong(text), least, Long.MAX_VALUE);
+            long value = Long.parseLong(text);
+            return Long.toString(value).equals(text) ? value : -1;
         } catch (NumberFormatException e) {
-            throw invalid(name, '"' + text + '"', expected);
+            return -1;
         }
     }
 
     /** A JSON number without a fraction. */
     long integer(String name, long least, long most) {
-        String expected = "an integer from " + least + " to " + most;
-        JsonNode value = required(name, expected);
+        JsonNode value = json.path(name);
         boolean wholeFloat = value.isDouble()
                 && value.doubleValue() == Math.rint(value.doubleValue())
                 && Math.abs(value.doubleValue()) <= MAX_EXACT;
         if (!wholeFloat && !(value.isIntegralNumber() && value.canConvertToLong())) {
-            throw invalid(name, value.toString(), expected);
+            String expected = "an integer from " + least + " to " + most;
+            throw invalid(name, required(name, expected).toString(), expected);
         }
         return inRange(name, value.longValue(), least, most);
     }

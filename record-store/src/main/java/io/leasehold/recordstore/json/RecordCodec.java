@@ -47,7 +47,7 @@ public final class RecordCodec {
     /** Of the cleanup, once it deletes raised terms. A program that ignores the store's lowest term would give such a key a lower token. */
     private static final int SCHEMA_WITH_FORGOTTEN_TERMS = 3;
 
-    private static final Pattern SESSION = Pattern.compile("|[0-9a-f]{32}#[0-9]{1,9}");
+    private static final Pattern SESSION = Pattern.compile("[0-9a-f]{32}#[0-9]{1,9}");
 
     /** The field of the older form that has the key. */
     private static final String LEGACY_KEY = "database_key";
@@ -298,7 +298,7 @@ public final class RecordCodec {
             throw new InvalidLeaseRecordException(
                     key, "grantedTerm", Long.toString(record.grantedTerm()), "at most the term, " + record.term());
         }
-        if (!SESSION.matcher(record.session()).matches()) {
+        if (!record.session().isEmpty() && !SESSION.matcher(record.session()).matches()) {
             throw new InvalidLeaseRecordException(key, "session", record.session(), "an id and a number behind #");
         }
         if (record.namesLease()) {
