@@ -8,6 +8,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.BlockingRequests;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.ParallelRequests;
 import io.leasehold.spi.Deadline;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import software.amazon.awssdk.enhanced.dynamodb.AttributeValueType;
 import software.amazon.awssdk.enhanced.dynamodb.DynamoDbEnhancedClient;
@@ -43,6 +45,8 @@ final class DynamoDbRecordStore implements RecordStore {
 
     static final String VERSION = "version";
     static final String RECORD = "record";
+
+    private static final int DELETIONS_AT_A_TIME = 8;
 
     private final Connection connection;
     private final Address address;
@@ -244,6 +248,38 @@ final class DynamoDbRecordStore implements RecordStore {
         } catch (RuntimeException e) {
             throw unlessInterrupted(DynamoDbErrors.ofWrite("deleting " + in(key), e));
         }
+    }
+
+    /**
+     * Deletes a few items at a time, each group with the whole timeout. {@code BatchWriteItem} takes no conditions, and a transaction would double the
+     * bill. The threads are those of the lists, so both together leave connections for heartbeats.
+     */
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+        List<Map.Entry<String, Version>> all = List.copyOf(expected.entrySet());
+        for (int from = 0; from < all.size(); from += DELETIONS_AT_A_TIME) {
+            CompletableFuture<?>[] group = all.subList(from, Math.min(all.size(), from + DELETIONS_AT_A_TIME)).stream()
+                    .map(item -> startDeleting(item.getKey(), item.getValue(), timeout))
+                    .toArray(CompletableFuture<?>[]::new);
+            BlockingRequests.await(CompletableFuture.allOf(group), timeout);
+        }
+    }
+
+    private CompletableFuture<Boolean> startDeleting(String key, Version expected, Duration timeout) {
+        CompletableFuture<Boolean> deleted = new CompletableFuture<>();
+        Answers<Boolean> answers = new Answers<>() {
+            @Override
+            public void answered(String unused, Boolean answer) {
+                deleted.complete(answer);
+            }
+
+            @Override
+            public void failed(String unused, Exception cause) {
+                deleted.completeExceptionally(cause);
+            }
+        };
+        batches.send(key, timeout, answers, left -> delete(key, expected, left));
+        return deleted;
     }
 
     /** Reads the whole table. */

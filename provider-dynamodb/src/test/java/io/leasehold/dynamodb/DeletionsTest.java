@@ -1,0 +1,67 @@
+package io.leasehold.dynamodb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
+import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.RecordStore.Version;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Phaser;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.DeleteItemRequest;
+import software.amazon.awssdk.services.dynamodb.model.DeleteItemResponse;
+
+class DeletionsTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Map<String, Version> RECORDS =
+            LongStream.rangeClosed(1, 24).boxed().collect(Collectors.toMap(i -> "key" + i, Version::of));
+
+    private final List<DeleteItemRequest> sent = new CopyOnWriteArrayList<>();
+
+    @Test
+    void eightAreUnderWayTogetherAndEachIsSentOnce() throws Exception {
+        try (RecordStore store = store(new Phaser(8)::arriveAndAwaitAdvance)) {
+            store.deleteAll(RECORDS, TIMEOUT);
+        }
+        assertThat(sent).extracting(DeleteItemRequest::key).hasSize(24).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aFailureIsReportedAndStopsTheFurtherOnes() {
+        try (RecordStore store = store(StubClient.denied()::get)) {
+            assertThatThrownBy(() -> store.deleteAll(RECORDS, TIMEOUT))
+                    .isInstanceOf(LeaseException.class)
+                    .hasMessageContaining("deleting 'key");
+        }
+        assertThat(sent).hasSize(8);
+    }
+
+    private RecordStore store(Runnable beforeAnswer) {
+        DynamoDbClient client = new DynamoDbClient() {
+            @Override
+            public DeleteItemResponse deleteItem(DeleteItemRequest request) {
+                sent.add(request);
+                beforeAnswer.run();
+                return DeleteItemResponse.builder().build();
+            }
+
+            @Override
+            public String serviceName() {
+                return SERVICE_NAME;
+            }
+
+            @Override
+            public void close() {}
+        };
+        return StubClient.store(Connection.borrowed(client, LeaseClock.system()));
+    }
+}
