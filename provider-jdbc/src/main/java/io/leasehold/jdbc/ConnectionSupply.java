@@ -40,7 +40,12 @@ final class ConnectionSupply implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcLeases.class);
 
     /** After so long without a request, a connection is closed unless heartbeats need it, or it is the last one. */
-    private static final Duration SPARE = Duration.ofSeconds(5);
+    private static final Duration MAX_IDLE = Duration.ofMinutes(1);
+
+    private static final Duration TRIM_INTERVAL = Duration.ofSeconds(5);
+
+    /** The most that a slow pool adds to {@link #POOL_IS_EMPTY}. */
+    private static final Duration SLOWEST_POOL = Duration.ofSeconds(5);
 
     /** A pool that needs this much longer than at its best has no connection left. */
     private static final Duration POOL_IS_EMPTY = Duration.ofMillis(500);
@@ -156,7 +161,9 @@ final class ConnectionSupply implements AutoCloseable {
     }
 
     private synchronized Duration patience() {
-        return isPool ? POOL_IS_EMPTY.plus(Durations.min(fastestOpening.multipliedBy(2), SPARE)) : LONGEST_OPENING;
+        return isPool
+                ? POOL_IS_EMPTY.plus(Durations.min(fastestOpening.multipliedBy(2), SLOWEST_POOL))
+                : LONGEST_OPENING;
     }
 
     private Optional<Idle> await(CompletableFuture<Idle> caller, Duration timeout)
@@ -287,12 +294,12 @@ final class ConnectionSupply implements AutoCloseable {
         List<Connection> surplus = new ArrayList<>();
         while (idle.size() > limit
                 || (idle.size() > forHeartbeats()
-                        && clock.nanoTime() - idle.getLast().sinceNanos() >= SPARE.toNanos())) {
+                        && clock.nanoTime() - idle.getLast().sinceNanos() >= MAX_IDLE.toNanos())) {
             surplus.add(idle.removeLast().connection());
         }
         if (!isTrimScheduled && !isClosed && (idle.size() > 1 || !heldUntil.isEmpty())) {
             isTrimScheduled = true;
-            trimmer.schedule(this::trimRegularly, SPARE);
+            trimmer.schedule(this::trimRegularly, TRIM_INTERVAL);
         }
         return surplus;
     }

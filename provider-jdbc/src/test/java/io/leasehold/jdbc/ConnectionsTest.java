@@ -54,7 +54,7 @@ class ConnectionsTest {
     void r12_2_aBurstLeavesOneConnectionOpen() throws SQLException {
         burst(6);
         assertThat(stillOpen()).isEqualTo(6);
-        clock.advance(Duration.ofSeconds(10));
+        clock.advance(Duration.ofSeconds(65));
         assertThat(stillOpen()).isEqualTo(1);
         assertThat(clock.pendingTasks()).isZero();
 
@@ -63,9 +63,18 @@ class ConnectionsTest {
     }
 
     @Test
+    void burstsWithinAMinuteOpenNoNewConnections() {
+        for (int i = 0; i < 3; i++) {
+            burst(6);
+            clock.advance(Duration.ofSeconds(55));
+        }
+        assertThat(opened).hasSize(6);
+    }
+
+    @Test
     void connectionsInRegularUseStayOpen() throws SQLException {
         burst(6);
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < 22; i++) {
             clock.advance(Duration.ofSeconds(3));
             burst(2);
         }
