@@ -55,6 +55,9 @@ public final class Main {
     /** It quotes a URL that it cannot read, with the password. */
     private static final Logger POSTGRESQL_LOGGER = Logger.getLogger("org.postgresql");
 
+    /** With these properties on, the drivers initialise the JDK Flight Recorder even if nothing records. That is slow. */
+    private static final List<String> DRIVER_EVENTS = List.of("io.lettuce.core.jfr", "io.netty.jfr.enabled");
+
     private static final String LOG_LEVEL = "org.slf4j.simpleLogger.defaultLogLevel";
 
     @Mixin
@@ -72,6 +75,9 @@ public final class Main {
         boolean isMember = List.of(args).subList(0, Math.min(2, args.length)).equals(List.of("raft", "start"));
         if (System.getProperty(LOG_LEVEL) == null) {
             System.setProperty(LOG_LEVEL, isDebug() ? "debug" : isMember ? "warn" : "off");
+        }
+        if (!isMember) {
+            DRIVER_EVENTS.forEach(name -> System.getProperties().putIfAbsent(name, "false"));
         }
         GRPC_LOGGERS.forEach(logger -> logger.setLevel(isDebug() ? Level.INFO : Level.OFF));
         POSTGRESQL_LOGGER.setLevel(Level.OFF);

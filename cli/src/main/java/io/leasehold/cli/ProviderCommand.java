@@ -7,6 +7,7 @@ import io.leasehold.TextFile;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,8 @@ abstract class ProviderCommand extends BaseCommand {
     @Nullable
     String movingTo;
 
+    private String uriInFile = "";
+    private boolean isPipe;
     private boolean hasWarned;
     private boolean usesDefault;
 
@@ -125,11 +128,14 @@ abstract class ProviderCommand extends BaseCommand {
             return Optional.of(provider);
         }
         if (providerFile != null) {
-            String uri = firstLine("--provider-file", providerFile, line -> !line.startsWith("#"));
-            if (uri.isEmpty()) {
+            if (uriInFile.isEmpty() || !isPipe) { // a pipe can be read only once
+                isPipe = !Files.isRegularFile(providerFile);
+                uriInFile = firstLine("--provider-file", providerFile, line -> !line.startsWith("#"));
+            }
+            if (uriInFile.isEmpty()) {
                 throw new IllegalArgumentException("--provider-file " + providerFile + " has no URI in its first line");
             }
-            return Optional.of(uri);
+            return Optional.of(uriInFile);
         }
         return Stream.of(parameter, environment.getOrDefault("LEASEHOLD_PROVIDER", ""))
                 .filter(given -> !given.isEmpty())

@@ -13,6 +13,7 @@ each() {
   for stat in /proc/[0-9]*/stat; do
     { IFS= read -r line <"$stat"; } 2>/dev/null || continue
     case $line in *') '*) ;; *) line=$(cat "$stat" 2>/dev/null) ;; esac
+    case $line in *" $session "*) ;; *) continue ;; esac # much faster than to split the line
     signal=$1
     set -- ${line##*) }
     if [ "${4:-}" = "$session" ] && { { [ "$1" != Z ] && [ "$1" != X ]; } || [ "${18:-1}" -gt 1 ]; }; then

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.servers.FailureLogs;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -20,6 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Jobs behind the launcher of the package, which is given this test's JVM and class path. There is no locale, as under cron. */
 @Tag("servers")
@@ -28,7 +32,7 @@ class LauncherTest {
     /** Names that dash drops, that shells change, that the launcher uses itself, and that would steer our JVM. */
     private static final String ODD_VARIABLES = """
             env spring.profiles.active=prød 'a-b=two
-            lines' 'BASH_FUNC_job%%=() { true; }' PS1='$ ' IFS=: SHLVL=7 TMOUT=1 home=mine options=mine "latin1=$(printf '\\351')" \\
+            lines' 'BASH_FUNC_job%%=() { true; }' PS1='$ ' IFS=: SHLVL=7 TMOUT=1 home=mine options=mine argument=mine "latin1=$(printf '\\351')" \\
               LC_ALL=xx_XX.UTF-8 JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-javaagent:/missing.jar _JAVA_OPTIONS=-Xmx1m \\
               "large=$(printf '%0120000d' 1)" \
             """;
@@ -55,7 +59,7 @@ class LauncherTest {
                         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                                 .map(entry -> Path.of(entry).toUri().toString())
                                 .collect(Collectors.joining(" ")));
-        for (String jar : List.of("leasehold.jar", "leasehold-files.jar")) {
+        for (String jar : List.of("leasehold.jar", "leasehold-files.jar", "leasehold-redis.jar")) {
             new JarOutputStream(Files.newOutputStream(lib.resolve(jar)), manifest).close();
         }
     }
@@ -129,6 +133,57 @@ class LauncherTest {
                         leasehold inspect k >/dev/full; echo $?
                         leasehold watch k | true; echo "${PIPESTATUS[0]}"
                         """)).isEqualTo("leasehold: stdout cannot be written, so the output is incomplete\n73\n0\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            leasehold exec k -- true                                                | leasehold-files.jar
+            leasehold exec --provider file:///leases k -- true                      | leasehold-files.jar
+            LEASEHOLD_PROVIDER=etcd://db leasehold gate k.gate -- true              | leasehold-files.jar
+            LEASEHOLD_PROVIDER=redis://db leasehold exec k -- true                  | leasehold-redis.jar
+            leasehold elect --provider=valkey-cluster://db k -- true                | leasehold-redis.jar
+            leasehold inspect k --provider jdbc:postgresql://db/app                 | leasehold-postgresql.jar
+            leasehold exec --provider-file uri k -- true                            | leasehold-postgresql.jar
+            leasehold elect --provider-file uri k -- true                           | leasehold.jar
+            leasehold exec --provider-file=missing k -- true                        | leasehold.jar
+            leasehold exec --provider jdbc:mariadb://db/app k -- true               | leasehold.jar
+            leasehold exec --provider redis-typo://db k -- true                     | leasehold.jar
+            leasehold exec --moving-to redis://db k -- true                         | leasehold-redis.jar
+            LEASEHOLD_MOVING_TO=etcd://db leasehold exec k -- true                  | leasehold.jar
+            leasehold exec --provider-file uri --moving-to=redis://db k -- true     | leasehold.jar
+            LEASEHOLD_PROVIDER=etcd://db leasehold exec k job --provider redis://db | leasehold.jar
+            LEASEHOLD_PROVIDER=redis://db leasehold providers                       | leasehold.jar
+            """)
+    void theClassPathServesEveryStoreThatIsNamed(String command, String jar) throws Exception {
+        Files.writeString(directory.resolve("uri"), "# redis://old\n\npostgres://db/app\n");
+        Files.writeString(directory.resolve("runtime/bin/java"), """
+                #!/bin/sh
+                while [ "$1" != -jar ]; do shift; done
+                basename "$2"
+                """);
+        assertThat(bash(command)).isEqualTo(jar + "\n");
+    }
+
+    @Test
+    void theUriMayComeFromAPipeOrFromStdin() throws Exception {
+        assertThat(bash("""
+                        echo "file://$HOME/leases" >uri
+                        leasehold exec --provider-file <(cat uri) k -- echo pipe
+                        leasehold exec --provider-file /dev/stdin k -- echo stdin <uri
+                        """)).isEqualTo("pipe\nstdin\n");
+    }
+
+    @Test
+    void aDriverInitialisesTheFlightRecorderOnlyOnRequest() throws Exception {
+        try (Socket refusing = new Socket()) {
+            refusing.bind(new InetSocketAddress("127.0.0.1", 0));
+            assertThat(bash("""
+                            for option in '' -Dio.lettuce.core.jfr=true; do
+                              LEASEHOLD_JAVA_OPTS="-verbose:class $option" leasehold exec --provider redis://127.0.0.1:%d k -- true 2>&1 |
+                                grep -c ' jdk.jfr.internal.MetadataRepository source'
+                            done
+                            """.formatted(refusing.getLocalPort()))).isEqualTo("0\n1\n");
+        }
     }
 
     @Test
