@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
-/** Writes the table of the README from the stored samples: a free key and busy ones, each ratio with the range of its rounds. */
+/** Writes the table of the README from the stored samples: for each task, whether Leasehold is faster or slower than the fastest other library. */
 final class Headline {
 
     static final String BEGIN = "<!-- ./benchmark writes this table. -->";
@@ -16,20 +18,26 @@ final class Headline {
 
     private record Store(String name, String suite) {}
 
-    private record Column(String heading, String endOfSuite, Workload workload) {}
+    private record Task(String text, String endOfSuite, Workload workload) {}
 
     private static final List<Store> STORES = List.of(
-            new Store("Redis, beside Redisson", "redis"),
-            new Store("PostgreSQL, beside ShedLock or Spring Integration", "postgresql"),
-            new Store("etcd, beside jetcd", "etcd"),
-            new Store("ZooKeeper, beside Curator", "zookeeper"));
+            new Store("Redis", "redis"),
+            new Store("PostgreSQL", "postgresql"),
+            new Store("etcd", "etcd"),
+            new Store("ZooKeeper", "zookeeper"),
+            new Store("MongoDB", "mongodb"),
+            new Store("DynamoDB", "dynamodb"));
 
-    private static final List<Column> COLUMNS = List.of(
-            new Column("a free key, no network", "", Workload.SAME_KEY),
-            new Column("a free key", Suites.DELAYED, Workload.SAME_KEY),
-            new Column("another client's free key", Suites.DELAYED, Workload.OTHER_CLIENTS_KEY),
-            new Column("200 waiters", Suites.DELAYED, Workload.WAITERS),
-            new Column("a web service", Suites.DELAYED, Workload.WEB_SERVICE));
+    private static final List<Task> TASKS = List.of(
+            new Task("Lock and unlock the same key again", "", Workload.SAME_KEY),
+            new Task("Lock and unlock a new key", "", Workload.NEW_KEY),
+            new Task("Lock and unlock a key that another process had last", "", Workload.OTHER_CLIENTS_KEY),
+            new Task("Try a key that is taken", "", Workload.REFUSED),
+            new Task("Serve 200 threads that wait for one key, over a network", Suites.DELAYED, Workload.WAITERS),
+            new Task(
+                    "Serve 128 threads that lock popular and rare keys, over a network",
+                    Suites.DELAYED,
+                    Workload.WEB_SERVICE));
 
     private Headline() {}
 
@@ -47,26 +55,36 @@ final class Headline {
 
     static String table(List<Run> runs) {
         List<List<String>> rows = new ArrayList<>();
-        List<String> headings = new ArrayList<>(List.of("store"));
-        COLUMNS.forEach(column -> headings.add(column.heading()));
-        rows.add(headings);
-        for (Store store : STORES) {
-            List<String> row = new ArrayList<>(List.of(store.name()));
-            COLUMNS.forEach(column ->
-                    row.add(ratio(runs, store, column).map(Headline::withRange).orElse("-")));
-            rows.add(row);
+        rows.add(row("task", Store::name));
+        for (Task task : TASKS) {
+            rows.add(row(
+                    task.text(),
+                    store -> ratio(runs, store, task).map(Headline::inWords).orElse("-")));
         }
         return Report.markdown(rows);
     }
 
-    private static Optional<Figure> ratio(List<Run> runs, Store store, Column column) {
-        return runs.stream()
-                .filter(run -> run.provider().equals(store.suite() + column.endOfSuite()))
-                .findFirst()
-                .flatMap(run -> Report.besideFastest(run, column.workload().title));
+    private static List<String> row(String first, Function<Store, String> cell) {
+        return Stream.concat(Stream.of(first), STORES.stream().map(cell)).toList();
     }
 
-    private static String withRange(Figure ratio) {
-        return String.format(Locale.ROOT, "**%.2f** (%.2f-%.2f)", ratio.median(), ratio.least(), ratio.most());
+    private static Optional<Figure> ratio(List<Run> runs, Store store, Task task) {
+        return runs.stream()
+                .filter(run -> run.provider().equals(store.suite() + task.endOfSuite()))
+                .findFirst()
+                .flatMap(run -> Report.besideFastest(run, task.workload().title));
+    }
+
+    private static String inWords(Figure ratio) {
+        double factor = Math.max(ratio.median(), 1 / ratio.median());
+        if (factor < 1.05) {
+            return "the same";
+        }
+        return String.format(
+                Locale.ROOT,
+                "%s%.1f x %s",
+                Report.markIfUnclear(ratio),
+                factor,
+                ratio.median() < 1 ? "faster" : "slower");
     }
 }

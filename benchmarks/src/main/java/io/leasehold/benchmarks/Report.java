@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -33,6 +34,10 @@ record Report(Path page, String text) {
 
     static final String BEGIN = "<!-- ./benchmark writes this comparison. -->";
     static final String END = "<!-- End of the comparison. -->";
+
+    /** These describe one run, and not the method. */
+    private static final Set<String> ONLY_IN_FILES =
+            Set.of("command", "date", "load average before", "still getting faster after the warm-up");
 
     private static final String NO_RUN = "No run is stored. `./benchmark` makes one.\n";
     private static final List<String> COMPARED =
@@ -135,11 +140,11 @@ record Report(Path page, String text) {
     }
 
     private static String paragraph(Map<String, String> setting) {
-        return setting.isEmpty()
-                ? ""
-                : setting.entrySet().stream()
-                        .map(entry -> entry.getKey() + ": " + entry.getValue())
-                        .collect(joining("; ", "\n", "\n"));
+        String items = setting.entrySet().stream()
+                .filter(entry -> !ONLY_IN_FILES.contains(entry.getKey()))
+                .map(entry -> "* " + entry.getKey() + ": " + entry.getValue() + "\n")
+                .collect(joining());
+        return items.isEmpty() ? "" : "\n" + items;
     }
 
     /** A row for each workload, and a column for each contender. */
@@ -183,7 +188,12 @@ record Report(Path page, String text) {
     }
 
     private static String ratio(Figure ratio) {
-        return (ratio.least() < 1 && ratio.most() > 1 ? "~" : "") + number(ratio.median()) + " x";
+        return markIfUnclear(ratio) + number(ratio.median()) + " x";
+    }
+
+    /** Marks a ratio whose rounds disagree on who is faster. */
+    static String markIfUnclear(Figure ratio) {
+        return ratio.least() < 1 && ratio.most() > 1 ? "~" : "";
     }
 
     static String number(double value) {

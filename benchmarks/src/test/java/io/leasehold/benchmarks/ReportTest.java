@@ -11,6 +11,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReportTest {
 
@@ -86,14 +88,23 @@ class ReportTest {
     }
 
     @Test
-    void theTableOfTheReadmeHasTheRangeOfTheRounds() {
+    void theCircumstancesOfARunStayInItsFile() throws IOException {
+        Figure ours = new Figure("etcd", "free key", "leasehold", Role.OURS, "us", List.of(30.0));
+        new Run("etcd", Map.of("load average before", "2.85", "servers", "3 x etcd"), List.of(ours)).write(results);
+        assertThat(page()).contains("* servers: 3 x etcd").doesNotContain("load average");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"40, 2.0 x faster", "120, 1.5 x slower", "96, ~1.2 x slower", "82, the same"})
+    void theTableOfTheReadmeSaysWhoIsFaster(double ofRival, String cell) {
         String work = Workload.WAITERS.title;
         Figure ours =
                 new Figure("redis-10ms", work, "leasehold", Role.OURS, "hand-overs/s", List.of(100.0, 80.0, 50.0));
-        Figure rival = new Figure("redis-10ms", work, "rival", Role.RIVAL, "hand-overs/s", List.of(40.0, 40.0, 40.0));
+        Figure rival =
+                new Figure("redis-10ms", work, "rival", Role.RIVAL, "hand-overs/s", List.of(ofRival, ofRival, ofRival));
         assertThat(Headline.table(List.of(new Run("redis-10ms", Map.of(), List.of(ours, rival))))
                         .replaceAll(" +", " "))
-                .contains("| Redis, beside Redisson | - | - | - | **0.50** (0.40-0.80) | - |");
+                .contains("| Serve 200 threads that wait for one key, over a network | " + cell + " | - |");
     }
 
     @Test
