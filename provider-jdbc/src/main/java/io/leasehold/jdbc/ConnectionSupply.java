@@ -39,11 +39,6 @@ final class ConnectionSupply implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(JdbcLeases.class);
 
-    /** After so long without a request, a connection is closed unless heartbeats need it, or it is the last one. */
-    private static final Duration MAX_IDLE = Duration.ofMinutes(1);
-
-    private static final Duration TRIM_INTERVAL = Duration.ofSeconds(5);
-
     /** The most that a slow pool adds to {@link #POOL_IS_EMPTY}. */
     private static final Duration SLOWEST_POOL = Duration.ofSeconds(5);
 
@@ -62,6 +57,7 @@ final class ConnectionSupply implements AutoCloseable {
     private final int most;
     private final LeaseClock clock;
     private final ParallelRequests openers;
+    private final SpareConnections spares;
     private final LeaseScheduler trimmer; // not the client's: closing a connection may block
     private final Deque<Idle> idle = new ArrayDeque<>();
     private final Deque<CompletableFuture<Idle>> waiting = new ArrayDeque<>();
@@ -101,6 +97,7 @@ final class ConnectionSupply implements AutoCloseable {
         this.most = most;
         this.clock = clock;
         this.openers = new ParallelRequests(2 * most, "leasehold-jdbc-connect", clock);
+        this.spares = new SpareConnections(clock);
         this.trimmer = clock.newScheduler("leasehold-jdbc-trim");
         this.probedNanos = clock.nanoTime();
     }
@@ -112,6 +109,7 @@ final class ConnectionSupply implements AutoCloseable {
             if (!idle.isEmpty()) {
                 return Optional.of(idle.pop());
             }
+            spares.missedOne();
             (isForHeartbeat ? waitingHeartbeats : waiting).add(next);
         }
         try {
@@ -294,12 +292,13 @@ final class ConnectionSupply implements AutoCloseable {
         List<Connection> surplus = new ArrayList<>();
         while (idle.size() > limit
                 || (idle.size() > forHeartbeats()
-                        && clock.nanoTime() - idle.getLast().sinceNanos() >= MAX_IDLE.toNanos())) {
+                        && spares.retiresOldest(
+                                idle.size() - forHeartbeats(), idle.getLast().sinceNanos()))) {
             surplus.add(idle.removeLast().connection());
         }
         if (!isTrimScheduled && !isClosed && (idle.size() > 1 || !heldUntil.isEmpty())) {
             isTrimScheduled = true;
-            trimmer.schedule(this::trimRegularly, TRIM_INTERVAL);
+            trimmer.schedule(this::trimRegularly, SpareConnections.SHORT_IDLE);
         }
         return surplus;
     }

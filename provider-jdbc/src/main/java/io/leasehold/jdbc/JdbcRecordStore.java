@@ -118,15 +118,6 @@ final class JdbcRecordStore implements RecordStore {
             return Notifications.message(name, version, json);
         }
 
-        boolean hasWaiters() {
-            return !record.queue().isEmpty() || !record.claim().isZero();
-        }
-
-        /** Those who wait for a permit or for readers watch such keys, and are not in their records. See docs/RECORD.md for the names. */
-        boolean isOfRecipe() {
-            return key.contains("/~");
-        }
-
         /** The values with which each statement that writes begins. */
         List<Object> values(Database database) {
             return new ArrayList<>(List.of(version, database.hasBytes() ? json.getBytes(UTF_8) : json, name));
@@ -151,7 +142,7 @@ final class JdbcRecordStore implements RecordStore {
         this.options = options;
         this.server = new ServerLife(clock);
         this.statements = new Statements(table, options.sharesSessions());
-        this.notifier = new Notifier(connections, statements, table.name(), context);
+        this.notifier = new Notifier(connections, statements, table.name(), context.scheduler());
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
                 : Optional.of(new Notifications(connections.supply(), table.name(), options.scope(), clock));
@@ -230,7 +221,8 @@ final class JdbcRecordStore implements RecordStore {
                 values.add(epoch.get());
             }
         }
-        if (row.hasWaiters()
+        boolean hasWaiters = !record.queue().isEmpty() || !record.claim().isZero();
+        if (hasWaiters
                 && isNotified(record)
                 && options.canCreate()
                 && !write.expected().equals(Version.ABSENT)) {
@@ -365,7 +357,7 @@ final class JdbcRecordStore implements RecordStore {
 
     private Written appliedWithoutHurry(Row row) {
         if (isNotified(row.record())) {
-            notifier.sendSoon(row.key(), row.message(), row.hasWaiters() || row.isOfRecipe());
+            notifier.sendSoon(row.key(), row.message());
         }
         return applied(row);
     }

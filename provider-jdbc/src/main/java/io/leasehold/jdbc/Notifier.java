@@ -1,9 +1,6 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
-import io.leasehold.ProviderContext;
-import io.leasehold.spi.Deadline;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -25,11 +22,6 @@ final class Notifier {
     /** For so long, messages that are not urgent are collected for one statement. */
     private static final Duration DELAY = Duration.ofMillis(10);
 
-    /** Each statement wakes all listening clients. So after one with {@link #MANY_KEYS}, messages that no waiter needs are collected for so long. */
-    private static final Duration PAUSE = Duration.ofMillis(100);
-
-    private static final int MANY_KEYS = 3;
-
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
 
     private static final String NOTIFY = "select pg_notify(?, message) from unnest(cast(? as text[])) message";
@@ -43,24 +35,20 @@ final class Notifier {
     private final Statements statements;
     private final String channel;
     private final LeaseScheduler scheduler;
-    private final LeaseClock clock;
 
     /** The last message of each key. */
     private final Map<String, String> collected = new LinkedHashMap<>();
 
     private boolean isScheduled;
-    private Deadline pause;
 
     /** Whether a message has come since the last statement began. */
     private boolean hasNews;
 
-    Notifier(Connections connections, Statements statements, String channel, ProviderContext context) {
+    Notifier(Connections connections, Statements statements, String channel, LeaseScheduler scheduler) {
         this.connections = connections;
         this.statements = statements;
         this.channel = channel;
-        this.scheduler = context.scheduler();
-        this.clock = context.clock();
-        this.pause = new Deadline(Duration.ZERO, clock);
+        this.scheduler = scheduler;
     }
 
     /** A newer message for the key was sent together with its write. */
@@ -69,10 +57,7 @@ final class Notifier {
     }
 
     /** Does not block. A later message for the key replaces this one. */
-    synchronized void sendSoon(String key, String message, boolean mayHaveWaiters) {
-        if (mayHaveWaiters) {
-            pause = new Deadline(Duration.ZERO, clock);
-        }
+    synchronized void sendSoon(String key, String message) {
         collected.put(key, message);
         hasNews = true;
         if (!isScheduled) {
@@ -83,15 +68,7 @@ final class Notifier {
     }
 
     private void startSending() {
-        if (isPausing()) {
-            scheduler.schedule(this::startSending, DELAY);
-        } else {
-            connections.tell(channel, TIMEOUT, this::sendCollected, this::sent);
-        }
-    }
-
-    private synchronized boolean isPausing() {
-        return !pause.isOver();
+        connections.tell(channel, TIMEOUT, this::sendCollected, this::sent);
     }
 
     /** One statement is under way at a time. On a slow network, these would otherwise take all connections. */
@@ -109,7 +86,6 @@ final class Notifier {
         synchronized (this) {
             messages = List.copyOf(collected.values());
             collected.clear();
-            pause = new Deadline(messages.size() < MANY_KEYS ? Duration.ZERO : PAUSE, clock);
             hasNews = false;
         }
         if (!messages.isEmpty()) {

@@ -54,7 +54,7 @@ class ConnectionsTest {
     void r12_2_aBurstLeavesOneConnectionOpen() throws SQLException {
         burst(6);
         assertThat(stillOpen()).isEqualTo(6);
-        clock.advance(Duration.ofSeconds(65));
+        clock.advance(Duration.ofSeconds(10));
         assertThat(stillOpen()).isEqualTo(1);
         assertThat(clock.pendingTasks()).isZero();
 
@@ -63,18 +63,34 @@ class ConnectionsTest {
     }
 
     @Test
-    void burstsWithinAMinuteOpenNoNewConnections() {
-        for (int i = 0; i < 3; i++) {
+    void burstsThatReturnKeepTheirConnectionsUntilTheyStop() throws SQLException {
+        for (int i = 0; i < 10; i++) {
             burst(6);
-            clock.advance(Duration.ofSeconds(55));
+            clock.advance(Duration.ofSeconds(50));
         }
-        assertThat(opened).hasSize(6);
+        assertThat(opened).as("only the second burst opens them again").hasSize(11);
+        clock.advance(Duration.ofSeconds(15));
+        assertThat(stillOpen()).isEqualTo(1);
+        assertThat(clock.pendingTasks()).isZero();
+
+        burst(6);
+        clock.advance(Duration.ofSeconds(10));
+        assertThat(stillOpen()).isEqualTo(1);
+    }
+
+    @Test
+    void aLargeBurstAmongSmallOnesKeepsOnlyWhatThoseNeed() throws SQLException {
+        for (int requests : List.of(2, 2, 12)) {
+            burst(requests);
+            clock.advance(Duration.ofSeconds(10));
+        }
+        assertThat(stillOpen()).isEqualTo(2);
     }
 
     @Test
     void connectionsInRegularUseStayOpen() throws SQLException {
         burst(6);
-        for (int i = 0; i < 22; i++) {
+        for (int i = 0; i < 10; i++) {
             clock.advance(Duration.ofSeconds(3));
             burst(2);
         }

@@ -16,7 +16,6 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -28,16 +27,13 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -178,12 +174,22 @@ class PostgresTest {
     @Test
     void writesWithoutWaitersAreNotifiedTogetherAndBeforeTheStoreCloses() throws Exception {
         Queue<Runnable> timers = new ConcurrentLinkedQueue<>();
+        LeaseScheduler byHand = new LeaseScheduler() {
+            @Override
+            public Timer schedule(Runnable task, Duration delay) {
+                timers.add(task);
+                return () -> timers.remove(task);
+            }
+
+            @Override
+            public void close() {}
+        };
         try (Connection listener = DriverManager.getConnection(server.url());
                 Statement statement = listener.createStatement()) {
             statement.execute("listen \"told-late\"");
             try (JdbcRecordStore store = JdbcLeases.using(new Pool())
                     .table("told-late")
-                    .connect(ProviderContext.of(LeaseClock.system(), byHand(timers)))) {
+                    .connect(ProviderContext.of(LeaseClock.system(), byHand))) {
                 Version first = NewKeysTest.insert(store, "a");
                 Written second = store.compareAndSet("a", first, LeaseRecord.neverUsed("a"), LONG);
                 NewKeysTest.insert(store, "b");
@@ -199,49 +205,6 @@ class PostgresTest {
             }
             assertThat(hear(listener, 1)).singleElement().asString().startsWith("c ");
         }
-    }
-
-    @Test
-    void aBusyClientCollectsLongerUnlessSomebodyMayWait() throws Exception {
-        ManualClock clock = new ManualClock();
-        BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
-        try (Connection listener = DriverManager.getConnection(server.url());
-                Statement statement = listener.createStatement();
-                JdbcRecordStore store =
-                        JdbcLeases.using(new Pool()).table("busy").connect(ProviderContext.of(clock, byHand(timers)))) {
-            statement.execute("listen busy");
-            String permit = "pool/~permits/permit-0";
-            assertThat(RecipeKey.parse(permit)).isPresent();
-            List<Integer> delays = new ArrayList<>();
-            for (List<String> keys :
-                    List.of(List.of("a", "b", "c"), List.of("d", "e", "f"), List.of(permit), List.of("g"))) {
-                for (String key : keys) {
-                    NewKeysTest.insert(store, key);
-                }
-                int millis = 0;
-                for (Runnable timer = timers.take(); timer != null; timer = timers.poll()) {
-                    clock.advance(Duration.ofMillis(10));
-                    millis += 10;
-                    timer.run();
-                }
-                delays.add(millis);
-                assertThat(hear(listener, keys.size())).hasSameSizeAs(keys);
-            }
-            assertThat(delays).containsExactly(10, 100, 10, 10);
-        }
-    }
-
-    private static LeaseScheduler byHand(Queue<Runnable> timers) {
-        return new LeaseScheduler() {
-            @Override
-            public Timer schedule(Runnable task, Duration delay) {
-                timers.add(task);
-                return () -> timers.remove(task);
-            }
-
-            @Override
-            public void close() {}
-        };
     }
 
     private static LeaseRecord withWaiter(String key) {
