@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Phaser;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -37,7 +38,7 @@ class DeletionsTest {
 
     @Test
     void aFailureIsReportedAndStopsTheFurtherOnes() {
-        try (RecordStore store = store(StubClient.denied()::get)) {
+        try (RecordStore store = store(StubClient.denied())) {
             assertThatThrownBy(() -> store.deleteAll(RECORDS, TIMEOUT))
                     .isInstanceOf(LeaseException.class)
                     .hasMessageContaining("deleting 'key");
@@ -45,12 +46,12 @@ class DeletionsTest {
         assertThat(sent).hasSize(8);
     }
 
-    private RecordStore store(Runnable beforeAnswer) {
+    private RecordStore store(Supplier<?> beforeAnswer) {
         DynamoDbClient client = new DynamoDbClient() {
             @Override
             public DeleteItemResponse deleteItem(DeleteItemRequest request) {
                 sent.add(request);
-                beforeAnswer.run();
+                Object unused = beforeAnswer.get();
                 return DeleteItemResponse.builder().build();
             }
 
