@@ -1,6 +1,5 @@
 package io.leasehold.benchmarks;
 
-import io.leasehold.Durations;
 import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.Suites.Suite;
 import java.io.IOException;
@@ -41,9 +40,6 @@ final class Benchmarks implements Callable<Integer> {
 
     private static final Path DOCS = Path.of("docs");
     private static final Path README = Path.of("README.md");
-
-    /** With the build before it, the plain run ends within half an hour. */
-    private static final Duration LONGEST_PLAIN_RUN = Duration.ofSeconds(1_650);
 
     private static final List<String> BEHIND_PROXY =
             List.of("redis", "redis-fsync", "postgresql", "mariadb", "mongodb", "etcd", "zookeeper");
@@ -126,11 +122,11 @@ final class Benchmarks implements Callable<Integer> {
 
     /** Returns the names of the suites that failed. The others run all the same, and the page is written after each one. */
     private List<String> runAll(List<Suite> suites, Path docs, Path results) throws IOException {
-        int later = suites.stream().mapToInt(Suite::seconds).sum();
+        int seconds = suites.stream().mapToInt(Suite::seconds).sum();
         System.out.printf(
                 "%s: about %d minutes on an idle machine of two processors%n",
                 suites.stream().map(Suite::name).collect(Collectors.joining(", ")),
-                (later * (isLong ? 3 : 1) / (quick ? 4 : 1) + 59) / 60);
+                (seconds * (isLong ? 3 : 1) / (quick ? 4 : 1) + 59) / 60);
         Map<String, String> setting = new TreeMap<>(Run.machine());
         List<String> arguments = spec.commandLine().getParseResult().originalArgs();
         setting.put("command", ("./benchmark " + String.join(" ", arguments)).strip());
@@ -139,15 +135,10 @@ final class Benchmarks implements Callable<Integer> {
                 Files.deleteIfExists(results.resolve(suite.name() + ".json"));
             }
         }
-        boolean isPlain = providers.isEmpty() && !isLong;
-        long begin = System.nanoTime();
         List<String> failed = new ArrayList<>();
         for (Suite suite : suites) {
             long start = System.nanoTime();
-            later -= suite.seconds();
-            Duration limit = isPlain
-                    ? limitOf(suite, Duration.ofNanos(start - begin), later)
-                    : Duration.ofSeconds(suite.seconds() * (isLong ? 10L : 3L));
+            Duration limit = Duration.ofSeconds(suite.seconds() * (isLong ? 10L : 3L));
             SuiteRun run = new SuiteRun(suite.name(), quick, isLong, limit);
             run.describe(setting);
             System.out.println(suite.name());
@@ -169,12 +160,6 @@ final class Benchmarks implements Callable<Integer> {
             System.out.printf("%s took %d s%n", suite.name(), (System.nanoTime() - start) / 1_000_000_000);
         }
         return failed;
-    }
-
-    /** A suite that is slow may use the time that others have saved, but leaves the later ones most of theirs. */
-    private static Duration limitOf(Suite suite, Duration elapsed, int secondsOfLater) {
-        Duration left = LONGEST_PLAIN_RUN.minus(elapsed).minusSeconds(secondsOfLater * 3L / 4);
-        return Durations.min(left, Duration.ofSeconds(2L * suite.seconds()));
     }
 
     /** Leasehold's server that the subcommands measure. */

@@ -114,7 +114,7 @@ final class Suites {
     }
 
     private static Suite delayed(String name) {
-        return new Suite(name + DELAYED, 120, run -> busyKeys(run, name, BusyKeys.USUAL));
+        return new Suite(name + DELAYED, 190, run -> busyKeys(run, name, BusyKeys.USUAL));
     }
 
     static void busyKeys(SuiteRun run, String name, BusyKeys workloads) throws Exception {

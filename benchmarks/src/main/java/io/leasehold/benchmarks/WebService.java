@@ -22,6 +22,9 @@ final class WebService {
     private static final int THREADS_EACH = 16;
     private static final int KEYS = 10_000;
 
+    /** On two cores, the JIT compiler takes one of them for about ten rounds. */
+    private static final WarmUp WARM_UP = new WarmUp(2, 6);
+
     private final Sampler sampler;
     private final Duration hold;
 
@@ -45,7 +48,7 @@ final class WebService {
     }
 
     List<Figure> measure(List<Contender> all, int rounds) throws Exception {
-        return new Rounds(sampler.pick(2, CLIENTS), new WarmUp(1, 1), rounds)
+        return new Rounds(sampler.pick(2, CLIENTS), WARM_UP, rounds)
                 .measure(sampler, WaiterBenchmarks.waiting(all), this::round);
     }
 
