@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,8 +40,11 @@ final class ConnectionSupply implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(JdbcLeases.class);
 
-    /** The most that a slow pool adds to {@link #POOL_IS_EMPTY}. */
-    private static final Duration SLOWEST_POOL = Duration.ofSeconds(5);
+    /** After so long without a request, a connection is closed unless heartbeats need it, or it is the last one. */
+    private static final Duration SPARE = Duration.ofSeconds(5);
+
+    /** The same while the server has room for idle connections. */
+    private static final Duration SPARE_WITH_ROOM = Duration.ofMinutes(1);
 
     /** A pool that needs this much longer than at its best has no connection left. */
     private static final Duration POOL_IS_EMPTY = Duration.ofMillis(500);
@@ -57,7 +61,6 @@ final class ConnectionSupply implements AutoCloseable {
     private final int most;
     private final LeaseClock clock;
     private final ParallelRequests openers;
-    private final SpareConnections spares;
     private final LeaseScheduler trimmer; // not the client's: closing a connection may block
     private final Deque<Idle> idle = new ArrayDeque<>();
     private final Deque<CompletableFuture<Idle>> waiting = new ArrayDeque<>();
@@ -88,6 +91,9 @@ final class ConnectionSupply implements AutoCloseable {
     /** Whether the source gives connections that do not commit by themselves. */
     private volatile boolean hasTransactions;
 
+    private volatile Supplier<CompletableFuture<Boolean>> serverHasRoom =
+            () -> CompletableFuture.completedFuture(false);
+
     /** A connection that commits each statement by itself, and since when nobody has used it. */
     record Idle(Connection connection, long sinceNanos) {}
 
@@ -97,9 +103,13 @@ final class ConnectionSupply implements AutoCloseable {
         this.most = most;
         this.clock = clock;
         this.openers = new ParallelRequests(2 * most, "leasehold-jdbc-connect", clock);
-        this.spares = new SpareConnections(clock);
         this.trimmer = clock.newScheduler("leasehold-jdbc-trim");
         this.probedNanos = clock.nanoTime();
+    }
+
+    /** Sets the question that is asked before spare connections are closed. It must not block. */
+    void keepSparesWhile(Supplier<CompletableFuture<Boolean>> serverHasRoom) {
+        this.serverHasRoom = serverHasRoom;
     }
 
     /** Waits for a connection, which the caller passes to {@link #giveBack} or {@link #discard}. Empty after the timeout. */
@@ -109,7 +119,6 @@ final class ConnectionSupply implements AutoCloseable {
             if (!idle.isEmpty()) {
                 return Optional.of(idle.pop());
             }
-            spares.missedOne();
             (isForHeartbeat ? waitingHeartbeats : waiting).add(next);
         }
         try {
@@ -159,9 +168,7 @@ final class ConnectionSupply implements AutoCloseable {
     }
 
     private synchronized Duration patience() {
-        return isPool
-                ? POOL_IS_EMPTY.plus(Durations.min(fastestOpening.multipliedBy(2), SLOWEST_POOL))
-                : LONGEST_OPENING;
+        return isPool ? POOL_IS_EMPTY.plus(Durations.min(fastestOpening.multipliedBy(2), SPARE)) : LONGEST_OPENING;
     }
 
     private Optional<Idle> await(CompletableFuture<Idle> caller, Duration timeout)
@@ -278,29 +285,31 @@ final class ConnectionSupply implements AutoCloseable {
                 }
             }
             idle.push(free);
-            surplus = removeSurplus();
+            surplus = removeSurplus(SPARE_WITH_ROOM);
         }
         surplus.forEach(this::discard);
     }
 
     /** Requests take the connection that was used last, so the others grow old. */
-    private List<Connection> removeSurplus() {
+    private List<Connection> removeSurplus(Duration longestIdle) {
         int limit = isClosed ? 0 : 2 * most;
         if (isPool && !isClosed) {
             limit = !idle.isEmpty() && !heldUntil.isEmpty() && mayKeepOne() ? 1 : 0;
         }
         List<Connection> surplus = new ArrayList<>();
-        while (idle.size() > limit
-                || (idle.size() > forHeartbeats()
-                        && spares.retiresOldest(
-                                idle.size() - forHeartbeats(), idle.getLast().sinceNanos()))) {
+        while (idle.size() > limit || hasSpareIdleFor(longestIdle)) {
             surplus.add(idle.removeLast().connection());
         }
         if (!isTrimScheduled && !isClosed && (idle.size() > 1 || !heldUntil.isEmpty())) {
             isTrimScheduled = true;
-            trimmer.schedule(this::trimRegularly, SpareConnections.SHORT_IDLE);
+            trimmer.schedule(this::trimRegularly, SPARE);
         }
         return surplus;
+    }
+
+    private synchronized boolean hasSpareIdleFor(Duration time) {
+        return idle.size() > forHeartbeats()
+                && clock.nanoTime() - idle.getLast().sinceNanos() >= time.toNanos();
     }
 
     /** A pool that has never given two connections is asked for a second one, ever more rarely. Meanwhile the first is kept. */
@@ -315,7 +324,7 @@ final class ConnectionSupply implements AutoCloseable {
             CompletableFuture<Idle> second = new CompletableFuture<>();
             var unused = second.thenAccept(spare -> giveBack(spare.connection()));
             startOpening(second, patience());
-            trimmer.schedule(this::trim, patience());
+            trimmer.schedule(() -> trim(SPARE), patience());
             return true;
         }
         boolean isProbing = sinceProbe.compareTo(patience()) < 0;
@@ -333,13 +342,17 @@ final class ConnectionSupply implements AutoCloseable {
             inAdvance = 0;
             heldUntil.values().removeIf(end -> clock.nanoTime() - end >= 0);
         }
-        trim();
+        if (hasSpareIdleFor(SPARE)) {
+            var unused = serverHasRoom.get().thenAccept(hasRoom -> trim(hasRoom ? SPARE_WITH_ROOM : SPARE));
+        } else {
+            trim(SPARE_WITH_ROOM);
+        }
     }
 
-    private void trim() {
+    private void trim(Duration longestIdle) {
         List<Connection> surplus;
         synchronized (this) {
-            surplus = removeSurplus();
+            surplus = removeSurplus(longestIdle);
         }
         surplus.forEach(this::discard);
     }

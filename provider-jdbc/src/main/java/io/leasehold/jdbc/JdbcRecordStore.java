@@ -146,6 +146,9 @@ final class JdbcRecordStore implements RecordStore {
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
                 : Optional.of(new Notifications(connections.supply(), table.name(), options.scope(), clock));
+        if (notifications.isPresent()) { // PostgreSQL with its usual driver, and sessions of our own
+            connections.supply().keepSparesWhile(new ServerRoom(connections, statements)::ask);
+        }
     }
 
     /** Tells with each read why a crash of the server can lose the last commits, or an empty text. */

@@ -8,7 +8,9 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -63,28 +65,28 @@ class ConnectionsTest {
     }
 
     @Test
-    void burstsThatReturnKeepTheirConnectionsUntilTheyStop() throws SQLException {
+    void burstsThatReturnWithinAMinuteFindTheirConnectionsIfTheServerHasRoom() throws SQLException {
+        connections.supply().keepSparesWhile(() -> CompletableFuture.completedFuture(true));
         for (int i = 0; i < 10; i++) {
             burst(6);
             clock.advance(Duration.ofSeconds(50));
         }
-        assertThat(opened).as("only the second burst opens them again").hasSize(11);
+        assertThat(opened).hasSize(6);
         clock.advance(Duration.ofSeconds(15));
         assertThat(stillOpen()).isEqualTo(1);
         assertThat(clock.pendingTasks()).isZero();
-
-        burst(6);
-        clock.advance(Duration.ofSeconds(10));
-        assertThat(stillOpen()).isEqualTo(1);
     }
 
     @Test
-    void aLargeBurstAmongSmallOnesKeepsOnlyWhatThoseNeed() throws SQLException {
-        for (int requests : List.of(2, 2, 12)) {
-            burst(requests);
-            clock.advance(Duration.ofSeconds(10));
-        }
-        assertThat(stillOpen()).isEqualTo(2);
+    void spareConnectionsAreClosedWhenTheServerFillsUp() throws SQLException {
+        AtomicBoolean hasRoom = new AtomicBoolean(true);
+        connections.supply().keepSparesWhile(() -> CompletableFuture.completedFuture(hasRoom.get()));
+        burst(6);
+        clock.advance(Duration.ofSeconds(20));
+        assertThat(stillOpen()).isEqualTo(6);
+        hasRoom.set(false);
+        clock.advance(Duration.ofSeconds(5));
+        assertThat(stillOpen()).isEqualTo(1);
     }
 
     @Test
