@@ -17,6 +17,9 @@ import java.util.Optional;
  */
 final class FirstGrant {
 
+    /** Other clients can change the record of the cleanup within each round trip. The way with an empty record does not depend on its version. */
+    private static final int GUARDED_TRIES = 2;
+
     private final Protocol protocol;
     private final CasLoop<?> call;
 
@@ -48,14 +51,17 @@ final class FirstGrant {
      */
     Optional<Limits> limits(Version version, long term) throws InterruptedException {
         boolean isAbsent = version.equals(Version.ABSENT);
-        Optional<Known> compared =
-                isAbsent && protocol.store.canCreate(call.key) ? cleanupToCompare(term) : Optional.empty();
+        Optional<Known> compared = isAbsent && triesOneWrite() ? cleanupToCompare(term) : Optional.empty();
         if (compared.isEmpty() && isAbsent && protocol.mayHaveForgotten) {
             return Optional.empty();
         }
         LeaseRecord cleanup = (compared.isPresent() ? compared.get() : readCleanup()).record();
         protocol.records.forget(call.key);
         return Optional.of(new Limits(cleanup.term(), floorOf(cleanup), compared.map(Known::version)));
+    }
+
+    private boolean triesOneWrite() {
+        return protocol.store.canCreate(call.key) && (call.refusals() < GUARDED_TRIES || !protocol.mayHaveForgotten);
     }
 
     private long floorOf(LeaseRecord cleanup) {
