@@ -155,7 +155,7 @@ class LauncherTest {
             LEASEHOLD_PROVIDER=redis://db leasehold providers                       | leasehold.jar
             """)
     void theClassPathServesEveryStoreThatIsNamed(String command, String jar) throws Exception {
-        Files.writeString(directory.resolve("uri"), "# redis://old\n\npostgres://db/app\n");
+        Files.writeString(directory.resolve("uri"), "# redis://old\n\n# new\rpostgres://db/app\nredis://unused\n");
         Files.writeString(directory.resolve("runtime/bin/java"), """
                 #!/bin/sh
                 while [ "$1" != -jar ]; do shift; done
