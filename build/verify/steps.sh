@@ -110,6 +110,7 @@ step_package() {
 
 step_documents() {
   fetch_java_servers
+  maven -B -q -ntp -Dquick package # the commands run without a network, so they cannot fetch what the examples need
   build/shown
 }
 
