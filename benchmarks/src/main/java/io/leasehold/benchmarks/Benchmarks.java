@@ -305,7 +305,9 @@ final class Benchmarks implements Callable<Integer> {
         try (Server old = Objects.requireNonNull(Suites.SERVERS.get("redis")).call();
                 Server next =
                         Objects.requireNonNull(Suites.SERVERS.get("postgresql")).call()) {
-            MoveBenchmarks.print(old.uri(), next.uri(), spec.commandLine().getOut());
+            String anotherTable = next.uri() + (next.uri().contains("?") ? "&" : "?") + "table=not_moved";
+            MoveBenchmarks.print(
+                    old.uri(), next.uri(), anotherTable, spec.commandLine().getOut());
         }
     }
 

@@ -1,6 +1,5 @@
 package io.leasehold.benchmarks;
 
-import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.move.StoreMove;
@@ -18,18 +17,19 @@ final class MoveBenchmarks {
 
     private MoveBenchmarks() {}
 
-    static void print(String oldStore, String newStore, PrintWriter out) throws InterruptedException {
+    /** The new store refuses clients of its own until the switch. So {@code likeNewStore}, another one on its server, stands in for it. */
+    static void print(String oldStore, String newStore, String likeNewStore, PrintWriter out)
+            throws InterruptedException {
         try (LeaseClient old = LeaseClient.open(oldStore);
-                LeaseClient next = LeaseClient.open(newStore)) {
+                LeaseClient next = LeaseClient.open(newStore);
+                LeaseClient likeNext = LeaseClient.open(likeNewStore)) {
             StoreMove.Status unused = StoreMove.between(old, next).begin();
-            // the new store refuses specs without a term until the switch
-            long term = next.inspect(LeaseAdmin.CLEANUP).orElseThrow().term();
             try (LeaseClient both =
                     LeaseClient.builder().uri(oldStore).movingTo(newStore).open()) {
                 List<double[]> rounds = new ArrayList<>();
                 for (int i = 0; i < WARM_UP_ROUNDS + ROUNDS; i++) {
                     double inOld = micros(old, LeaseSpec.of("old"));
-                    double inNew = micros(next, LeaseSpec.of("new").term(term));
+                    double inNew = micros(likeNext, LeaseSpec.of("new"));
                     double inBoth = micros(both, LeaseSpec.of("both"));
                     rounds.add(new double[] {inOld, inNew, inBoth, inBoth / (inOld + inNew)});
                 }

@@ -1,0 +1,17 @@
+package io.leasehold.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import org.junit.jupiter.api.Test;
+
+class MoveBenchmarksTest {
+
+    @Test
+    void eachStoreIsMeasuredAloneAndBothTogether() throws InterruptedException {
+        StringWriter printed = new StringWriter();
+        MoveBenchmarks.print("local:moved-from", "local:moved-to", "local:not-moved", new PrintWriter(printed));
+        assertThat(printed.toString()).contains("the old store, us", "the new store, us", "both / (old + new)");
+    }
+}
