@@ -2,6 +2,7 @@
 module io.leasehold.recordstore {
     requires transitive io.leasehold;
     requires com.fasterxml.jackson.databind;
+    requires org.slf4j;
 
     exports io.leasehold.manifest;
     exports io.leasehold.recordstore.json;
