@@ -6,6 +6,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.internal.locks.LocalLock;
 import io.leasehold.recipe.internal.locks.LockTable;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>The lease can end while a thread holds the lock. Locking again and the last {@link #unlock()} then throw
  *       {@link LeaseLostException}. Until then the thread notices nothing, so pass the {@link #fence()} with each write to a gate.
  *       Prefer {@link Lease} where you can: it says when it ends.
+ *   <li>Another thread, also one that waits already, may take the lock if its owner has died, if its {@link LeaseSpec#atMostFor} is over, or if its
+ *       lease was revoked. That thread needs a new lease. The former owner keeps its old fence, and must still unlock before it can lock again. After any
+ *       other loss, such as in an outage of the store, the other threads wait until the owner unlocks.
  * </ul>
  */
 public final class LeaseLock implements Lock {
@@ -50,14 +54,14 @@ public final class LeaseLock implements Lock {
      * @param client not closed by the lock
      */
     public static LeaseLock of(LeaseClient client, LeaseSpec spec) {
-        return new LeaseLock(new LockTable(), client, spec);
+        return new LeaseLock(new LockTable(client), client, spec);
     }
 
     /** Waits until the calling thread holds the lock. An interrupt does not end the wait, and is kept. */
     @Override
     public void lock() {
         boolean unused = table.lock(
-                spec.key(),
+                spec,
                 local -> {
                     local.lock();
                     return true;
@@ -72,8 +76,9 @@ public final class LeaseLock implements Lock {
      */
     @Override
     public void lockInterruptibly() throws InterruptedException {
+        requireNotInterrupted();
         boolean unused = table.lock(
-                spec.key(),
+                spec,
                 local -> {
                     local.lockInterruptibly();
                     return true;
@@ -88,7 +93,7 @@ public final class LeaseLock implements Lock {
      */
     @Override
     public boolean tryLock() {
-        return table.lock(spec.key(), ReentrantLock::tryLock, () -> uninterruptibly(() -> client.tryAcquire(spec)));
+        return table.lock(spec, LocalLock::tryLock, () -> uninterruptibly(() -> client.tryAcquire(spec)));
     }
 
     /**
@@ -101,8 +106,16 @@ public final class LeaseLock implements Lock {
      */
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+        requireNotInterrupted();
         Deadline wait = Deadline.ofWait(Duration.ofNanos(Math.max(0, unit.toNanos(time))), LeaseClock.system());
-        return table.lock(spec.key(), local -> local.tryLock(time, unit), () -> client.tryAcquire(spec, wait.left()));
+        return table.lock(
+                spec, local -> local.tryLock(wait.left().toNanos()), () -> client.tryAcquire(spec, wait.left()));
+    }
+
+    static void requireNotInterrupted() throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
     }
 
     /** An interrupt, also one from before the call, waits until the request is over. */

@@ -24,13 +24,14 @@ import java.util.function.Function;
  */
 public final class LeaseLocks {
 
-    private final LockTable table = new LockTable();
+    private final LockTable table;
     private final LeaseClient client;
     private final Function<String, LeaseSpec> specs;
 
     private LeaseLocks(LeaseClient client, Function<String, LeaseSpec> specs) {
         this.client = Objects.requireNonNull(client, "client is null");
         this.specs = Objects.requireNonNull(specs, "specs is null");
+        this.table = new LockTable(client);
     }
 
     /** Locks whose leases have the default settings. Sends nothing, and never closes the client. */

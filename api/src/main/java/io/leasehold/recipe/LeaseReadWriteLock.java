@@ -2,8 +2,10 @@ package io.leasehold.recipe;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.recipe.internal.Waits;
+import io.leasehold.recipe.internal.locks.OwnerPoll;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -30,13 +32,15 @@ import java.util.concurrent.locks.ReadWriteLock;
  * downgraded: no writer comes in between. It cannot upgrade. While it holds only the read lock, the write lock's {@code tryLock} returns false at once,
  * and its {@code lock} throws {@link IllegalMonitorStateException}.
  *
- * <p>Both locks treat interrupts, errors of the store and a lost lease as {@link LeaseLock} does. They have no conditions.
+ * <p>Both locks treat interrupts, errors of the store and an owner that has died as {@link LeaseLock} does, and report a lost lease in the same way. Only
+ * the leases keep threads apart, so another thread may lock after any loss. The locks have no conditions.
  */
 public final class LeaseReadWriteLock implements ReadWriteLock {
 
     private final String name;
     private final ReadLock read;
     private final WriteLock write;
+    private final OwnerPoll poll;
 
     /** Waits for a lease. */
     interface Acquire {
@@ -51,10 +55,14 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
     /** A thread's lease, and how often it has locked it. */
     private record Hold(Lease lease, int count) {}
 
-    LeaseReadWriteLock(String name, Acquire read, Acquire write, AcquireUnder readUnder) {
+    LeaseReadWriteLock(LeaseClient client, String name, Acquire read, Acquire write, AcquireUnder readUnder) {
         this.name = name;
         this.read = new ReadLock(read, readUnder);
         this.write = new WriteLock(write);
+        this.poll = new OwnerPoll(client, () -> {
+            this.read.releaseDeadOwners();
+            this.write.releaseDeadOwners();
+        });
     }
 
     @Override
@@ -153,7 +161,7 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
 
         @Override
         public void lockInterruptibly() throws InterruptedException {
-            requireNotInterrupted();
+            LeaseLock.requireNotInterrupted();
             Lease unused = enter(Waits.FOREVER);
         }
 
@@ -164,14 +172,8 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
 
         @Override
         public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-            requireNotInterrupted();
+            LeaseLock.requireNotInterrupted();
             return tryEnter(Duration.ofNanos(Math.max(0, unit.toNanos(time)))).isPresent();
-        }
-
-        private static void requireNotInterrupted() throws InterruptedException {
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
         }
 
         private Optional<Lease> tryEnter(Duration timeout) throws InterruptedException {
@@ -185,11 +187,28 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
         private Lease enter(Duration timeout) throws InterruptedException {
             Optional<Hold> former = hold();
             former.ifPresent(hold -> hold.lease().requireHeld(Duration.ZERO));
-            Lease lease = former.isPresent() ? former.get().lease() : acquire(timeout);
+            Lease lease = former.isPresent() ? former.get().lease() : acquireBesideOwners(timeout);
             holds.put(
                     Thread.currentThread(),
                     new Hold(lease, former.map(Hold::count).orElse(0) + 1));
             return lease;
+        }
+
+        private Lease acquireBesideOwners(Duration timeout) throws InterruptedException {
+            poll.beginWait();
+            try {
+                return acquire(timeout);
+            } finally {
+                poll.endWait();
+            }
+        }
+
+        void releaseDeadOwners() {
+            holds.forEach((thread, hold) -> {
+                if (!thread.isAlive() && holds.remove(thread, hold)) {
+                    hold.lease().close();
+                }
+            });
         }
 
         @Override

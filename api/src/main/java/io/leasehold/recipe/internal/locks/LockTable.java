@@ -1,33 +1,31 @@
 package io.leasehold.recipe.internal.locks;
 
 import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseLostException;
+import io.leasehold.LeaseSpec;
+import io.leasehold.LossReason;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The locks that threads of this process hold or wait for, by key. Others take no memory. Thread-safe. */
+/**
+ * The locks that threads of this process hold or wait for, by key. Others take no memory. Thread-safe.
+ *
+ * <p>A thread takes the local lock and then the lease. It forfeits the local lock if it dies, if its {@code atMostFor} is over, or if its lease is revoked.
+ * The next thread then asks the store, as another process would.
+ */
 public final class LockTable {
 
+    private final LeaseClient client;
     private final Map<String, Entry> entries = new ConcurrentHashMap<>();
-
-    private static final class Entry {
-        final ReentrantLock local = new ReentrantLock(true);
-
-        /** Counts holds and waits. Only the map's atomic updates use it. */
-        int uses;
-
-        /** Only the thread that holds the local lock uses it. */
-        @Nullable
-        Lease lease;
-    }
 
     /** Waits for the other threads of this process. */
     public interface LocalWait<E extends Exception> {
-        boolean lock(ReentrantLock local) throws E;
+        boolean lock(LocalLock local) throws E;
     }
 
     /** Waits for other holders. */
@@ -35,33 +33,118 @@ public final class LockTable {
         Optional<Lease> send() throws E;
     }
 
+    public LockTable(LeaseClient client) {
+        this.client = client;
+    }
+
+    private final class Entry {
+        final LocalLock local = new LocalLock();
+
+        /** Of the owner, and of former owners that have yet to unlock. */
+        final Map<Thread, Hold> holds = new ConcurrentHashMap<>();
+
+        final OwnerPoll poll = new OwnerPoll(client, () -> holds.values().forEach(Hold::passOnIfForfeited));
+
+        /** Counts holds and waits. Only the map's atomic updates use it. */
+        int uses;
+    }
+
+    private final class Hold {
+        final Thread thread = Thread.currentThread();
+        final AtomicBoolean hasLocalLock = new AtomicBoolean(true);
+        final String key;
+        final Entry entry;
+        final Lease lease;
+        final Optional<Deadline> limit;
+
+        /** Only its own thread uses it. */
+        int count = 1;
+
+        Hold(LeaseSpec spec, Entry entry, Lease lease) {
+            this.key = spec.key();
+            this.entry = entry;
+            this.lease = lease;
+            this.limit = spec.atMostFor().map(length -> Deadline.ofWait(length, client.clock()));
+        }
+
+        void passOnIfForfeited() {
+            if (!thread.isAlive()) {
+                end();
+            } else if (hasLocalLock.get() && isForfeited()) {
+                passOn(); // without a release: the work gets the same time to stop as against another process
+            }
+        }
+
+        private boolean isForfeited() {
+            try {
+                lease.requireHeld(Duration.ZERO);
+                return false;
+            } catch (LeaseLostException e) {
+                return e.reason() == LossReason.REVOKED
+                        || limit.filter(Deadline::isOver).isPresent();
+            }
+        }
+
+        void end() {
+            if (entry.holds.remove(thread, this)) {
+                try {
+                    lease.close();
+                } finally {
+                    passOn();
+                    endUse(key);
+                }
+            }
+        }
+
+        private void passOn() {
+            if (hasLocalLock.getAndSet(false)) {
+                entry.local.unlock();
+            }
+        }
+    }
+
     /** Takes the local lock and then the lease, unless this thread has it. After false or an exception, the thread holds the lock as often as before. */
-    public <E extends Exception> boolean lock(String key, LocalWait<E> localWait, Request<E> request) throws E {
-        Entry entry = entries.compute(key, (same, known) -> {
+    public <E extends Exception> boolean lock(LeaseSpec spec, LocalWait<E> localWait, Request<E> request) throws E {
+        Optional<Hold> own = hold(spec.key());
+        if (own.isPresent()) {
+            own.get().lease.requireHeld(Duration.ZERO);
+            own.get().count++;
+            return true;
+        }
+        Entry entry = entries.compute(spec.key(), (same, known) -> {
             Entry used = known == null ? new Entry() : known;
             used.uses++;
             return used;
         });
         boolean isHeld = false;
         try {
-            isHeld = localWait.lock(entry.local) && holdOrUnlock(entry, request);
+            isHeld = lockLocally(entry, localWait) && holdOrUnlock(spec, entry, request);
             return isHeld;
         } finally {
             if (!isHeld) {
-                endUse(key);
+                endUse(spec.key());
             }
         }
     }
 
-    private static <E extends Exception> boolean holdOrUnlock(Entry entry, Request<E> request) throws E {
+    private static <E extends Exception> boolean lockLocally(Entry entry, LocalWait<E> localWait) throws E {
+        if (entry.holds.isEmpty() && entry.local.tryAcquire(1)) {
+            return true;
+        }
+        entry.poll.beginWait();
+        try {
+            return localWait.lock(entry.local);
+        } finally {
+            entry.poll.endWait();
+        }
+    }
+
+    private <E extends Exception> boolean holdOrUnlock(LeaseSpec spec, Entry entry, Request<E> request) throws E {
         boolean isHeld = false;
         try {
-            if (entry.lease != null) {
-                entry.lease.requireHeld(Duration.ZERO);
-            } else {
-                entry.lease = request.send().orElse(null);
-            }
-            isHeld = entry.lease != null;
+            Optional<Lease> granted = request.send();
+            granted.ifPresent(lease -> entry.holds.put(Thread.currentThread(), new Hold(spec, entry, lease)));
+            isHeld = granted.isPresent();
             return isHeld;
         } finally {
             if (!isHeld) {
@@ -72,18 +155,13 @@ public final class LockTable {
 
     /** Undoes one {@link #lock}. The last one releases the lease, and throws if that was lost. */
     public void unlock(String key) {
-        Lease lease = lease(key);
-        Entry entry = Objects.requireNonNull(entries.get(key));
-        try {
-            if (entry.local.getHoldCount() == 1) {
-                try (lease) {
-                    entry.lease = null;
-                    lease.requireHeld(Duration.ZERO);
-                }
+        Hold hold = requireHold(key);
+        if (--hold.count == 0) {
+            try {
+                hold.lease.requireHeld(Duration.ZERO);
+            } finally {
+                hold.end();
             }
-        } finally {
-            entry.local.unlock();
-            endUse(key);
         }
     }
 
@@ -93,17 +171,20 @@ public final class LockTable {
 
     /** Throws {@link IllegalMonitorStateException} unless this thread holds the lock. */
     public Lease lease(String key) {
-        Entry entry = entries.get(key);
-        Lease lease = entry != null && entry.local.isHeldByCurrentThread() ? entry.lease : null;
-        if (lease == null) {
-            throw new IllegalMonitorStateException(
-                    "thread " + Thread.currentThread().getName() + " does not hold the lock of '" + key + "'");
-        }
-        return lease;
+        return requireHold(key).lease;
     }
 
     public int holdCount(String key) {
-        Entry entry = entries.get(key);
-        return entry == null ? 0 : entry.local.getHoldCount();
+        return hold(key).map(hold -> hold.count).orElse(0);
+    }
+
+    private Hold requireHold(String key) {
+        return hold(key)
+                .orElseThrow(() -> new IllegalMonitorStateException(
+                        "thread " + Thread.currentThread().getName() + " does not hold the lock of '" + key + "'"));
+    }
+
+    private Optional<Hold> hold(String key) {
+        return Optional.ofNullable(entries.get(key)).map(entry -> entry.holds.get(Thread.currentThread()));
     }
 }

@@ -7,7 +7,7 @@
  * releases it. So only one thread of a table sends requests for a key.
  *
  * <p><b>Safety.</b> The local lock excludes the threads that share the table, and the lease excludes all others. An entry
- * is removed only when no thread holds it or waits for it.
+ * is removed only when no thread holds it or waits for it. A thread that takes the local lock from its owner still needs a new lease.
  */
 @NullMarked
 package io.leasehold.recipe.internal.locks;

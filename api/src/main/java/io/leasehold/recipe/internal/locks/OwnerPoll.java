@@ -1,0 +1,58 @@
+package io.leasehold.recipe.internal.locks;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.leasehold.LeaseClient;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Repeats a check of a lock's owners while threads wait for it, because nothing announces that a thread has died. Thread-safe. */
+public final class OwnerPoll {
+
+    private static final Duration PERIOD = Duration.ofMillis(100);
+
+    private final LeaseClient client;
+    private final Runnable check;
+
+    @GuardedBy("this")
+    private int waiters;
+
+    @GuardedBy("this")
+    private boolean isScheduled;
+
+    public OwnerPoll(LeaseClient client, Runnable check) {
+        this.client = client;
+        this.check = check;
+    }
+
+    /** Checks once on this thread, and then on a thread of the client until {@link #endWait}. */
+    public void beginWait() {
+        check.run();
+        synchronized (this) {
+            waiters++;
+            schedule();
+        }
+    }
+
+    public synchronized void endWait() {
+        waiters--;
+    }
+
+    @GuardedBy("this")
+    private void schedule() {
+        if (!isScheduled) {
+            CompletableFuture<Void> unused = client.schedule(this::poll, PERIOD);
+            isScheduled = true;
+        }
+    }
+
+    private void poll() {
+        synchronized (this) {
+            isScheduled = false;
+            if (waiters == 0) {
+                return;
+            }
+            schedule();
+        }
+        check.run();
+    }
+}
