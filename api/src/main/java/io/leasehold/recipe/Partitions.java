@@ -48,9 +48,10 @@ import org.slf4j.LoggerFactory;
  * the work has ended. A worker that is cut off is told when the lease ends, before another one can start. A worker that was paused cannot know that its
  * partitions have moved, so keep checkpoints behind a gate.
  *
- * <p>A worker makes eight rounds in a ttl, on a thread of the client. Errors are logged, and the next round tries again. If its work fails in three rounds
- * that are close together, the worker keeps what it has and leaves the rest of its share to the others. One ttl later, it tries one more partition.
- * If that works for a ttl, it takes its whole share again. A worker with an old term leaves its share until it has another term. Thread-safe.
+ * <p>A worker makes eight rounds in a ttl, on a thread of the client. Errors are logged, and the next round tries again. Work that fails now and then is
+ * only started again. If it keeps failing soon after its start, the worker keeps what it has and leaves the rest of its share to the others. After a pause,
+ * it tries one more partition, and if that works for a ttl, it takes its whole share again. The pause grows from one ttl to 32 while the trouble lasts.
+ * A worker with an old term leaves its share until it has another term. Thread-safe.
  */
 public final class Partitions implements AutoCloseable {
 

@@ -10,6 +10,7 @@ import io.leasehold.LossReason;
 import io.leasehold.internal.SerialExecutor;
 import io.leasehold.internal.shutdown.Abandonable;
 import io.leasehold.recipe.Partitions;
+import io.leasehold.recipe.internal.Waits;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -58,13 +59,20 @@ public final class Assignments {
     @GuardedBy("this")
     private boolean hasEnded;
 
+    /** The longest streak that has failed in this round, see {@link CircuitBreaker}. */
     @GuardedBy("this")
-    private boolean hasFailed;
+    private int failedStreak;
+
+    /** The streak that the next assignment continues. */
+    @GuardedBy("this")
+    private int openStreak;
 
     /** Guarded by the enclosing object. */
     private static final class Assignment {
         final int partition;
         final Lease lease;
+        final Deadline age;
+        int streak;
         boolean hasStarted;
         boolean isStartInterrupted;
 
@@ -76,9 +84,10 @@ public final class Assignments {
         @Nullable
         Deadline revoked;
 
-        Assignment(int partition, Lease lease) {
+        Assignment(int partition, Lease lease, Deadline age) {
             this.partition = partition;
             this.lease = lease;
+            this.age = age;
         }
     }
 
@@ -117,7 +126,7 @@ public final class Assignments {
 
     /** Starts the work of a partition that is not {@link #isBusy}. Blocks for the listener. */
     void assign(int partition, Lease lease) {
-        Assignment assignment = new Assignment(partition, lease);
+        Assignment assignment = new Assignment(partition, lease, Waits.unlimited(client));
         if (!add(assignment)) {
             lease.close();
             return;
@@ -140,6 +149,8 @@ public final class Assignments {
     private synchronized boolean add(Assignment assignment) {
         if (!isStopping) {
             all.put(assignment.partition, assignment);
+            assignment.streak = openStreak;
+            openStreak = 0;
         }
         return !isStopping;
     }
@@ -187,7 +198,10 @@ public final class Assignments {
     private void giveUp(Assignment assignment, boolean isFailure) {
         synchronized (this) {
             hasEnded = true;
-            hasFailed |= isFailure;
+            if (isFailure) {
+                int streak = CircuitBreaker.streakAfterFailure(assignment.streak, assignment.age.elapsed(), spec.ttl());
+                failedStreak = Math.max(failedStreak, streak);
+            }
         }
         revoke(assignment, callbacks::execute);
     }
@@ -295,17 +309,18 @@ public final class Assignments {
         return all.containsKey(partition);
     }
 
-    /** False while the worker stops, and after work has ended by itself until {@link #takeFailure} is called. */
+    /** False while the worker stops, and after work has ended by itself until {@link #takeFailures} is called. */
     synchronized boolean takesMore() {
         return !isStopping && !hasEnded;
     }
 
-    /** Whether work has failed since the last call. */
-    synchronized boolean takeFailure() {
-        boolean hadFailed = hasFailed;
+    /** The longest streak of the work that has failed since the last call; zero if there is none. */
+    synchronized int takeFailures() {
+        int streak = failedStreak;
+        openStreak = Math.max(openStreak, streak);
         hasEnded = false;
-        hasFailed = false;
-        return hadFailed;
+        failedStreak = 0;
+        return streak;
     }
 
     /** Whether the work of a lost partition has gone on for a ttl. This worker cannot take that one again, so another has to. */

@@ -56,9 +56,7 @@ public final class Balancer {
 
     /** Returns the pause until the next round. */
     public Duration round() throws InterruptedException {
-        if (assignments.takeFailure()) {
-            breaker.failed(assignments.size());
-        }
+        breaker.record(assignments.takeFailures(), assignments.size());
         workers.limitTo(assignments.isStuck() ? OptionalInt.of(assignments.size()) : breaker.limit(assignments.size()));
         int formerShare = workers.share();
         boolean hasChanged = workers.update();
