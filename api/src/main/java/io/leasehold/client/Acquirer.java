@@ -403,6 +403,11 @@ final class Acquirer {
                 "acquire of '" + attempt.request.key() + "' got no answer and is given up in the background", cause);
     }
 
+    /** Callers are about to give up their places. A client that closes waits until the result was run. */
+    Runnable beginToLeave() {
+        return calls.begin();
+    }
+
     /** The caller waits no longer. If its turn has come meanwhile, the key goes to the next. */
     void giveUpPlace(PendingAcquire caller) {
         Attempt inQueue = caller.place.getAndSet(null);

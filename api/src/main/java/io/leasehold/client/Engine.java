@@ -11,6 +11,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.internal.AsyncAcquire;
 import io.leasehold.internal.move.StoreAddress;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.lang.StackWalker.StackFrame;
@@ -165,9 +166,20 @@ final class Engine implements LeaseClient, StoreAddress.Known {
     @Override
     public CompletableFuture<Lease> acquireAsync(LeaseSpec spec, Duration timeout) {
         PendingAcquire caller = caller(spec, timeout);
-        CompletableFuture<Lease> told = new CompletableFuture<>();
+        CompletableFuture<Lease> told = new AsyncAcquire(() -> withdraw(caller));
         enqueue(caller, told, callSite());
         return told;
+    }
+
+    /** Repeats what the background does for a caller that went away, because a release may be repeated and its answer is needed here. */
+    private CompletableFuture<?> withdraw(PendingAcquire caller) {
+        CompletableFuture<Void> withdrawn = caller.hasLeft
+                // the shutdown hook may have taken the place, and be about to release it
+                .thenCompose(left -> waiters.isOver() ? calls.ended() : caller.hasLeft)
+                .thenCompose(left -> caller.result.handle((lease, error) -> Stream.ofNullable(lease)))
+                .thenCompose(late -> onRequestThreads(late.map(lease -> () -> releaser.giveBack(lease))))
+                .thenCompose(done -> onRequestThreads(releaser.retries(caller.spec.key()::equals)));
+        return CompletableFuture.anyOf(withdrawn, closed);
     }
 
     private void enqueue(PendingAcquire caller, CompletableFuture<Lease> told, @Nullable StackFrame callSite) {
@@ -321,7 +333,7 @@ final class Engine implements LeaseClient, StoreAddress.Known {
                 ? CompletableFuture.completedFuture(null) // this may be one of them
                 : calls.ended();
         CompletableFuture<Void> all = CompletableFuture.allOf(released, underWay, releaser.background.sent())
-                .thenCompose(done -> onRequestThreads(releaser.retries()))
+                .thenCompose(done -> onRequestThreads(releaser.retries(key -> true)))
                 .thenCompose(done -> onRequestThreads(sweeps.lastSweeps()));
         // after the longest ttl the keys are free anyway
         Duration longest = open.stream()

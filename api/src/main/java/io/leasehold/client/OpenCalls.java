@@ -20,17 +20,25 @@ final class OpenCalls {
         HeldLease run() throws InterruptedException;
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // why: a call is only equal to itself
     @Nullable
     HeldLease run(Call call) throws InterruptedException {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        calls.add(ended);
+        Runnable end = begin();
         try {
             return call.run();
         } finally {
+            end.run();
+        }
+    }
+
+    /** Returns what ends the call. */
+    @SuppressWarnings("CollectionUndefinedEquality") // why: a call is only equal to itself
+    Runnable begin() {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        calls.add(ended);
+        return () -> {
             calls.remove(ended);
             ended.complete(null);
-        }
+        };
     }
 
     void requireNotClosed() {

@@ -41,6 +41,9 @@ final class PendingAcquire {
     /** Fails with what the blocking call throws. It is cancelled if the caller went away. */
     final CompletableFuture<HeldLease> result = new CompletableFuture<>();
 
+    /** Completes when the caller is out of its {@link WaitQueue}, no try runs for it, and the release of its place has begun. */
+    final CompletableFuture<Void> hasLeft = new CompletableFuture<>();
+
     /** What the caller has seen of the key while it waits. */
     final TurnStatistics turns;
 

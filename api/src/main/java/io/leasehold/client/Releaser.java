@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -353,8 +354,10 @@ final class Releaser {
         LeaseScheduler.Timer unused = threads.scheduler.schedule(() -> threads.release(() -> retry(release)), pause);
     }
 
-    /** Tries each pending release once more, for a client that closes. */
-    Stream<Runnable> retries() {
-        return List.copyOf(pending.values()).stream().map(release -> () -> retry(release));
+    /** Tries each pending release of these keys once more, for a client or a recipe that closes. */
+    Stream<Runnable> retries(Predicate<String> keys) {
+        return List.copyOf(pending.values()).stream()
+                .filter(release -> keys.test(release.request.key()))
+                .map(release -> () -> retry(release));
     }
 }

@@ -527,12 +527,15 @@ final class WaitQueue implements Piggyback.Callers {
         RuntimeException why = caller.result.isDone()
                 ? null
                 : refused == null || caller.wasRefused() ? caller.refusal() : refused.refusal();
+        Runnable endLeaving = caller.place.get() == null ? () -> {} : acquirer.beginToLeave();
         Watch toClose = callers.isEmpty() ? end() : Watch.NONE;
         return () -> {
             if (why != null) {
                 caller.dismiss(why);
             }
             acquirer.giveUpPlace(caller);
+            endLeaving.run();
+            caller.hasLeft.complete(null);
             toClose.close();
             if (wasFirst) {
                 wake();
@@ -554,16 +557,25 @@ final class WaitQueue implements Piggyback.Callers {
 
     /** The client closes and tells all who wait. A try that is under way may never end, because its thread ends with the client. */
     void close() {
+        // must precede the end: a close() beside the shutdown hook then finds either this queue or this call
+        Runnable endLeaving = acquirer.beginToLeave();
         List<PendingAcquire> left;
+        boolean isTrying;
         Watch toClose;
         synchronized (this) {
             left = List.copyOf(callers);
+            isTrying = state != State.RESTING;
             callers.clear();
             overdue.clear();
             toClose = end();
         }
-        toClose.close();
-        left.forEach(caller -> caller.result.completeExceptionally(new IllegalStateException(OpenCalls.CLOSED)));
-        left.forEach(acquirer::giveUpPlace);
+        try {
+            toClose.close();
+            left.forEach(caller -> caller.result.completeExceptionally(new IllegalStateException(OpenCalls.CLOSED)));
+            left.forEach(acquirer::giveUpPlace);
+        } finally {
+            endLeaving.run();
+        }
+        left.stream().skip(isTrying ? 1 : 0).forEach(caller -> caller.hasLeft.complete(null));
     }
 }

@@ -29,20 +29,22 @@ import java.util.function.Consumer;
  */
 public final class LeaderElection implements AutoCloseable {
 
+    static final WorkGuard UNGUARDED = (lease, stop) -> Watch.NONE;
+
     private final LeaseClient client;
     private final String key;
     final Candidate candidate;
 
-    LeaderElection(LeaseClient client, LeaseSpec spec, Listener listener) {
+    LeaderElection(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {
         this.client = client;
         this.key = spec.key();
-        this.candidate = new Candidate(client, spec, listener);
+        this.candidate = new Candidate(client, spec, guard, listener);
     }
 
-    private LeaderElection(LeaseClient client, LeaseSpec spec, Callback onStart, Callback onStop) {
+    private LeaderElection(LeaseClient client, LeaseSpec spec, WorkGuard guard, Callback onStart, Callback onStop) {
         this.client = client;
         this.key = spec.key();
-        this.candidate = new Candidate(client, spec, lease -> leadBetween(onStart, onStop, lease));
+        this.candidate = new Candidate(client, spec, guard, lease -> leadBetween(onStart, onStop, lease));
     }
 
     /** Starts or stops work that has threads of its own. */
@@ -96,7 +98,7 @@ public final class LeaderElection implements AutoCloseable {
      * @throws IllegalStateException if the client is closed
      */
     public static LeaderElection start(LeaseClient client, LeaseSpec spec, Listener listener) {
-        return new LeaderElection(client, spec, listener).begin();
+        return startGuarded(client, spec, UNGUARDED, listener);
     }
 
     /**
@@ -112,9 +114,28 @@ public final class LeaderElection implements AutoCloseable {
      *     Unless the lease was lost or the client closed, nobody else is elected before it returns
      */
     public static LeaderElection start(LeaseClient client, LeaseSpec spec, Callback onStart, Callback onStop) {
+        return startGuarded(client, spec, UNGUARDED, onStart, onStop);
+    }
+
+    /**
+     * As {@link #start(LeaseClient, LeaseSpec, Listener)}, with a guard such as the watchdog.
+     *
+     * @param guard watches over each leadership, from before {@link Listener#onElected} until {@link Listener#onDeposed} has returned
+     */
+    public static LeaderElection startGuarded(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {
+        return new LeaderElection(client, spec, guard, listener).begin();
+    }
+
+    /**
+     * As {@link #start(LeaseClient, LeaseSpec, Callback, Callback)}, with a guard such as the watchdog.
+     *
+     * @param guard watches over each leadership, from before {@code onStart} until {@code onStop} has returned
+     */
+    public static LeaderElection startGuarded(
+            LeaseClient client, LeaseSpec spec, WorkGuard guard, Callback onStart, Callback onStop) {
         Objects.requireNonNull(onStart, "onStart is null");
         Objects.requireNonNull(onStop, "onStop is null");
-        return new LeaderElection(client, spec, onStart, onStop).begin();
+        return new LeaderElection(client, spec, guard, onStart, onStop).begin();
     }
 
     private void leadBetween(Callback onStart, Callback onStop, Lease lease) throws Exception {
@@ -184,6 +205,9 @@ public final class LeaderElection implements AutoCloseable {
     /**
      * Ends the campaign and gives up a leadership. Waits until the listener has returned and the key was freed, for as long as that
      * takes, except that an interrupt ends the waiting (and stays set), and that a call from inside the listener does not wait.
+     *
+     * <p>A candidate that does not lead waits until its place in the queue is gone, so the process may exit next. If the store does not answer, that takes
+     * five seconds or one ttl, whichever is shorter.
      *
      * <p>It also stops waiting for a listener that cannot return: one that is inside {@code System.exit}, or that waits for a lock of the thread which closes.
      * The key is then left to expire, also if you close the client next.

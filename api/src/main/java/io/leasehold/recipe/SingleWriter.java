@@ -10,14 +10,15 @@ import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
+import io.leasehold.recipe.internal.Waits;
+import io.leasehold.recipe.internal.election.RunningWrites;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,13 +39,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SingleWriter implements AutoCloseable {
 
-    private final ReentrantReadWriteLock writes = new ReentrantReadWriteLock();
-    private final Set<Thread> inWrite = ConcurrentHashMap.newKeySet();
+    private final RunningWrites writes = new RunningWrites();
     private final LeaderElection election;
-    private volatile @Nullable Lease writing;
+    private volatile boolean hasWritten;
+    private volatile boolean isAwaitingWrites;
 
-    private SingleWriter(LeaseClient client, LeaseSpec spec, Listener listener) {
-        this.election = new LeaderElection(client, spec, new Promotion(listener));
+    private SingleWriter(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {
+        this.election = new LeaderElection(client, spec, guard, new Promotion(client, spec.ttl(), listener));
     }
 
     /** What changes with the right to write. */
@@ -55,13 +56,17 @@ public final class SingleWriter implements AutoCloseable {
          * refuses until this returns. Runs on the election's thread, which is interrupted if the right is lost meanwhile. An
          * exception, which is logged, gives the right up; this process asks for it again one second later.
          *
+         * <p>If this method or the first write blocks or keeps failing for a ttl, a warning names the previous holder.
+         *
          * @throws Exception gives the right up
          */
         default void onPromoted(Fence fence) throws Exception {}
 
         /**
-         * This process is a reader again. Follows every {@link #onPromoted} exactly once, also one that threw. Writes may still be
-         * under way: they began before, and the data's gate decides on them.
+         * This process is a reader again. Follows every {@link #onPromoted} exactly once, also one that threw.
+         *
+         * <p>While the lease is held, this call waits until the writes under way have returned, for one ttl at most. When the lease is lost, it comes at
+         * once. So writes may still be under way in those two cases: if you close an engine here, share a lock with them.
          *
          * @param token the token of the grant that ended
          * @param reason RESIGNED if this process gave it up
@@ -103,7 +108,16 @@ public final class SingleWriter implements AutoCloseable {
      * @throws IllegalArgumentException naming the value and the limit; nothing was sent
      */
     public static SingleWriter open(LeaseClient client, LeaseSpec spec, Listener listener) {
-        SingleWriter opened = new SingleWriter(client, spec, listener);
+        return openGuarded(client, spec, LeaderElection.UNGUARDED, listener);
+    }
+
+    /**
+     * As {@link #open(LeaseClient, LeaseSpec, Listener)}, with a guard such as the watchdog.
+     *
+     * @param guard watches over each promotion, from before {@link Listener#onPromoted} until {@link Listener#onDemoted} and all writes have returned
+     */
+    public static SingleWriter openGuarded(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {
+        SingleWriter opened = new SingleWriter(client, spec, guard, listener);
         opened.election.begin();
         return opened;
     }
@@ -114,8 +128,7 @@ public final class SingleWriter implements AutoCloseable {
      * @return false for a reader
      */
     public boolean isWriter() {
-        Lease lease = writing;
-        return lease != null && lease.isHeld();
+        return writes.isAdmitting();
     }
 
     /**
@@ -138,23 +151,19 @@ public final class SingleWriter implements AutoCloseable {
      * @throws E what the write threw
      */
     public <T extends @Nullable Object, E extends Exception> T write(Write<T, E> write) throws E {
-        if (!writes.readLock().tryLock()) {
-            throw election.candidate.refusal();
-        }
-        boolean isOutermost = false;
+        Supplier<LeaseHeldByOtherException> refusal = election.candidate::refusal;
+        Lease lease = writes.enter().orElseThrow(refusal);
         try {
-            isOutermost = inWrite.add(Thread.currentThread());
-            Lease lease = writing;
-            if (lease == null) {
-                throw election.candidate.refusal();
-            }
             lease.requireHeld(Duration.ZERO);
-            return write.run(lease.fence());
-        } finally {
-            if (isOutermost) {
-                inWrite.remove(Thread.currentThread());
+            if (hasWritten) {
+                return write.run(lease.fence());
             }
-            writes.readLock().unlock();
+            T result = election.candidate.blockedStart.<T, E>watch(
+                    lease, "its first write", () -> write.run(lease.fence()));
+            hasWritten = true;
+            return result;
+        } finally {
+            writes.leave();
         }
     }
 
@@ -181,12 +190,13 @@ public final class SingleWriter implements AutoCloseable {
      * Gives the right to write up and waits for no more. Returns when the writes under way and the listener have returned and the key
      * was freed; an interrupt ends the waiting. From inside a write it must not be called: the one would wait for the other.
      * As {@link LeaderElection#close} does, it stops waiting for a write or a listener that is inside {@code System.exit}, and leaves the key to expire.
+     * A reader waits until its place in the queue is gone, for five seconds at most.
      *
      * @throws IllegalStateException if called from inside a write; nothing was closed
      */
     @Override
     public void close() {
-        if (writes.getReadHoldCount() > 0) {
+        if (writes.threads().contains(Thread.currentThread())) {
             throw new IllegalStateException(
                     "the single writer of '" + election.key() + "' cannot be closed inside a write of its own");
         }
@@ -194,41 +204,61 @@ public final class SingleWriter implements AutoCloseable {
     }
 
     private Collection<Thread> awaitedWrites() {
-        return writes.hasQueuedThreads() ? List.copyOf(inWrite) : List.of();
+        return isAwaitingWrites ? writes.threads() : List.of();
     }
 
     private final class Promotion implements LeaderElection.Listener {
+        private final LeaseClient client;
+        private final Duration ttl;
         private final Listener listener;
 
-        Promotion(Listener listener) {
+        Promotion(LeaseClient client, Duration ttl, Listener listener) {
+            this.client = client;
+            this.ttl = ttl;
             this.listener = listener;
         }
 
         @Override
         public void onElected(Lease lease) throws Exception {
-            try {
+            election.candidate.blockedStart.watch(lease, "onPromoted", () -> {
                 listener.onPromoted(lease.fence());
-                writing = lease;
+                return true;
+            });
+            try {
+                hasWritten = false;
+                writes.admitUnder(lease);
                 election.candidate.awaitEnd();
             } finally {
-                writing = null;
+                letWritesEnd(lease);
             }
         }
 
-        /** The listener is told at once. The key is freed, and the next promotion begins, when the writes have returned. */
+        /** The wait has a limit, because a write may end only when the listener closes what it waits for. */
+        private void letWritesEnd(Lease lease) {
+            CompletableFuture<Void> drained = writes.drain();
+            CompletableFuture<Void> limit = Waits.timer(client, ttl);
+            awaitWrites(CompletableFuture.anyOf(
+                    drained, lease.ended().toCompletableFuture(), limit.exceptionally(clientClosed -> null)));
+            limit.cancel(false);
+        }
+
+        /** The key is freed, and the next promotion begins, when the writes have returned. */
         @Override
         public void onDeposed(FencingToken token, LossReason reason) {
             try {
                 listener.onDemoted(token, reason);
             } finally {
-                awaitWrites();
+                awaitWrites(writes.drain());
             }
         }
 
-        @SuppressWarnings("LockNotBeforeTry") // nothing is done under the lock but to have got it
-        private void awaitWrites() {
-            writes.writeLock().lock();
-            writes.writeLock().unlock();
+        private void awaitWrites(CompletableFuture<?> end) {
+            isAwaitingWrites = true;
+            try {
+                end.join();
+            } finally {
+                isAwaitingWrites = false;
+            }
         }
     }
 }

@@ -16,6 +16,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.AsyncAcquire;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -50,7 +51,8 @@ final class MovingAcquire {
     private final Duration timeout;
     private final LeaseClock clock;
     private final long startNanos;
-    private final CompletableFuture<Lease> result = new CompletableFuture<>();
+    private final CompletableFuture<Lease> result = new AsyncAcquire(this::withdrawn);
+    private final CompletableFuture<Void> lastStepEnded = new CompletableFuture<>();
     private volatile CompletableFuture<?> pending = new CompletableFuture<>();
     private @Nullable Lease inNew;
     private long termInNew;
@@ -85,6 +87,10 @@ final class MovingAcquire {
             after(Duration.ZERO, this::begin);
         }
         return result;
+    }
+
+    private CompletableFuture<?> withdrawn() {
+        return lastStepEnded.thenCompose(ended -> AsyncAcquire.withdrawn(pending));
     }
 
     private void begin() throws InterruptedException {
@@ -298,6 +304,7 @@ final class MovingAcquire {
                 lease.holdAtLeastFor(Duration.ZERO);
             }
         }
+        lastStepEnded.complete(null);
     }
 
     /** What follows an answer. */
@@ -381,6 +388,7 @@ final class MovingAcquire {
     private void fail(RuntimeException error) {
         giveBack(error);
         result.completeExceptionally(error);
+        lastStepEnded.complete(null);
     }
 
     private void giveBack(Throwable why) {

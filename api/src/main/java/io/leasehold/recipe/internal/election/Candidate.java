@@ -11,11 +11,13 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.Watch;
+import io.leasehold.internal.AsyncAcquire;
 import io.leasehold.internal.Observation;
 import io.leasehold.internal.shutdown.Abandonable;
 import io.leasehold.internal.shutdown.CallbackWait;
 import io.leasehold.recipe.LeaderElection;
 import io.leasehold.recipe.LeaderElection.Listener;
+import io.leasehold.recipe.WorkGuard;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -47,8 +49,13 @@ public final class Candidate {
     private static final long PAUSE_NANOS = PAUSE.toNanos();
     private static final Duration SHORTEST_RETRY = Duration.ofMillis(50);
 
+    /** How long a standby that closes waits for the store at most, as a client does. */
+    private static final Duration MAX_WITHDRAWAL = Duration.ofSeconds(5);
+
+    public final BlockedStart blockedStart;
     private final LeaseClient client;
     private final LeaseSpec spec;
+    private final WorkGuard guard;
     private final Listener listener;
     private final Thread thread;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -61,9 +68,12 @@ public final class Candidate {
     private volatile Watch watch = Watch.NONE;
     private volatile Observation seen;
 
-    public Candidate(LeaseClient client, LeaseSpec spec, Listener listener) {
+    public Candidate(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {
+        Objects.requireNonNull(guard, "guard is null").requireGuardable(spec);
         this.client = client;
-        this.spec = spec;
+        this.blockedStart = new BlockedStart(client, spec.ttl());
+        this.spec = spec.onHeldByOther(blockedStart::see);
+        this.guard = guard;
         this.listener = listener;
         this.thread = DaemonThreads.of("leasehold-election-" + spec.key(), this::campaign);
         this.seen = new Observation(LeaseRecord.neverUsed(spec.key()), 0);
@@ -85,6 +95,7 @@ public final class Candidate {
     @SuppressWarnings("NonAtomicVolatileUpdate") // why: a watch makes one call at a time
     private void see(LeaseRecord record) {
         seen = seen.next(record, client.clock().nanoTime());
+        blockedStart.see(record);
     }
 
     private void campaign() {
@@ -101,8 +112,19 @@ public final class Candidate {
             if (hasFailed) {
                 withdraw(request);
             }
+            awaitWithdrawal();
         } finally {
             finished.complete(null);
+        }
+    }
+
+    /** The process may exit next. If its place stayed in the queue, the key would be granted to it, and nobody would lead. */
+    private void awaitWithdrawal() {
+        try {
+            Object unused = new Deadline(Durations.min(MAX_WITHDRAWAL, spec.ttl()), LeaseClock.system())
+                    .await(AsyncAcquire.withdrawn(request));
+        } catch (InterruptedException | CompletionException e) {
+            LOG.info("the store has not confirmed that this process has left the queue of '{}'", spec.key());
         }
     }
 
@@ -195,14 +217,25 @@ public final class Candidate {
             CompletableFuture<LossReason> ended = lease.ended().toCompletableFuture();
             CompletableFuture<Void> unused = ended.thenRun(() -> end(Optional.empty()));
             Duration pause = Duration.ZERO;
-            if (lease.isHeld() && !closed.isDone()) {
-                pause = elected();
+            try {
+                if (lease.isHeld() && !closed.isDone()) {
+                    pause = work(ended);
+                }
+            } finally {
                 stopInterrupts();
-                deposed(lease.isHeld() ? LossReason.RESIGNED : ended.join());
             }
-            stopInterrupts();
             free();
             return pause;
+        }
+
+        @SuppressWarnings("try") // why: the guard is not used, only open
+        private Duration work(CompletableFuture<LossReason> ended) {
+            try (Watch guarded = guard.guard(lease, () -> end(Optional.empty()))) {
+                Duration pause = elected();
+                stopInterrupts();
+                deposed(lease.isHeld() ? LossReason.RESIGNED : ended.join());
+                return pause;
+            }
         }
 
         /** An interrupt from the leadership, or from the listener's code, must not fail the release. */
@@ -314,7 +347,10 @@ public final class Candidate {
     public void leadBetween(LeaderElection.Callback onStart, LeaderElection.Callback onStop, Lease lease)
             throws Exception {
         try {
-            onStart.run(lease);
+            blockedStart.watch(lease, "onStart", () -> {
+                onStart.run(lease);
+                return true;
+            });
             awaitEnd();
         } finally {
             Objects.requireNonNull(leadership).stopInterrupts();
