@@ -38,6 +38,7 @@
     <module>bom</module>
     <module>api</module>
     <module>testing</module>
+    <module>watchdog</module>
     <module>history</module>
     <module>record-store</module>
     <module>tests/core</module>

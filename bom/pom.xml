@@ -136,6 +136,11 @@
       </dependency>
       <dependency>
         <groupId>io.leasehold</groupId>
+        <artifactId>leasehold-watchdog</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId>
         <artifactId>leasehold-spring</artifactId>
         <version>${project.version}</version>
       </dependency>

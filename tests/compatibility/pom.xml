@@ -40,6 +40,11 @@
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-watchdog</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
       <artifactId>leasehold-spring-boot-starter</artifactId>
       <scope>test</scope>
     </dependency>

@@ -35,6 +35,7 @@ class ArchitectureTest {
     private static final String SPI = "io.leasehold.spi";
     private static final String CLIENT = "io.leasehold.client";
     private static final String RECIPE = "io.leasehold.recipe";
+    private static final String WATCHDOG = "io.leasehold.watchdog";
     private static final String FENCING = "io.leasehold.fencing";
     private static final String SQL = "io.leasehold.internal.sql";
     private static final String TESTING = "io.leasehold.testing";
@@ -72,6 +73,7 @@ class ArchitectureTest {
         ARROWS.put(MOVE, List.of(ROOT, SPI, RECIPE, MOVING_CLIENT));
         ARROWS.put(CLIENT, List.of(INTERNAL, ROOT, SPI, MOVING_CLIENT));
         ARROWS.put(RECIPE, List.of(INTERNAL, ROOT, SPI, CLIENT));
+        ARROWS.put(WATCHDOG, List.of(ROOT, SPI, RECIPE));
         ARROWS.put(SQL, List.of(ROOT));
         ARROWS.put(FENCING, List.of(ROOT, SPI, SQL, MOVING_CLIENT));
         ARROWS.put(TESTING, List.of(ROOT, SPI, CLIENT, RECORD_STORE));

@@ -15,9 +15,10 @@ class PublicJavadocTest {
 
     @Test
     void noPublicTypeCitesTheSpecification() {
-        List<Path> files = MainSources.files("api", "testing", "record-store", "history", "integrations/*").stream()
-                .filter(PublicJavadocTest::isPublished)
-                .toList();
+        List<Path> files =
+                MainSources.files("api", "watchdog", "testing", "record-store", "history", "integrations/*").stream()
+                        .filter(PublicJavadocTest::isPublished)
+                        .toList();
         assertThat(files).anyMatch(file -> file.endsWith("LeaseClient.java"));
         assertThat(files.stream().flatMap(PublicJavadocTest::citationsIn)).isEmpty();
     }

@@ -18,7 +18,8 @@ class TroubleshootingTest {
 
     /** All string literals. Those that a {@code +} joins directly count as one. */
     private static final String LITERALS =
-            MainSources.files("api", "record-store", "provider-*", "provider-raft/client", "integrations/*").stream()
+            MainSources.files("api", "watchdog", "record-store", "provider-*", "provider-raft/client", "integrations/*")
+                    .stream()
                     .map(file -> MainSources.code(file).replaceAll("\"\\s*\\+\\s*\"", ""))
                     .flatMap(code -> MainSources.find("\"(?:[^\"\\\\\n]++|\\\\.)*+\"", code))
                     .map(literal -> literal.group())
