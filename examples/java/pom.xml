@@ -13,7 +13,7 @@
   <artifactId>leasehold-examples</artifactId>
 
   <name>Leasehold examples</name>
-  <description>A leader for a job, one writer for a SQL database, a store with many readers, and an outbox. Not published.</description>
+  <description>A leader for a job, one writer for SQLite or RocksDB, a store with many readers, and an outbox. Not published.</description>
 
   <properties>
     <module.name>io.leasehold.examples</module.name>
@@ -26,6 +26,10 @@
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-watchdog</artifactId>
     </dependency>
     <!-- The store keeps its manifest in a file or in a bucket. -->
     <dependency>
@@ -88,6 +92,11 @@
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>10.10.1.1</version>
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>

@@ -22,7 +22,8 @@ final class OrderWriter {
 
     /** Arguments: a directory for the SQLite database, and the URI of the leases. */
     public static void main(String... arguments) throws Exception {
-        try (Connection database = open("jdbc:sqlite:" + arguments[0] + "/orders.db?busy_timeout=3000");
+        try (Connection database =
+                        open("jdbc:sqlite:" + arguments[0] + "/orders.db?journal_mode=WAL&busy_timeout=3000");
                 LeaseClient leases = LeaseClient.open(arguments[1]);
                 SingleWriter writer =
                         SingleWriter.open(leases, LeaseSpec.of("orders").ttl(TTL))) {
