@@ -6,6 +6,8 @@ module io.leasehold.jdbc {
 
     exports io.leasehold.jdbc;
 
+    uses java.sql.Driver;
+
     provides io.leasehold.spi.WriteLeaseProviderFactory with
             io.leasehold.jdbc.JdbcProviderFactory;
 }

@@ -2,17 +2,23 @@ package io.leasehold.jdbc;
 
 import io.leasehold.ProviderSettings;
 import io.leasehold.Secrets;
+import java.io.IOException;
 import java.sql.Connection;
+import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.ServiceConfigurationError;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 
 /**
  * Connects to a JDBC URL. The driver gets the URL as it was written, without the provider's own settings.
@@ -237,13 +243,36 @@ final class DriverUrl implements ConnectionSource {
     }
 
     private DriverUrl requireDriver() {
-        boolean isServed = base.startsWith("jdbc:mysql:")
-                ? hasDriver("jdbc:mysql://localhost") || hasDriver("jdbc:mariadb://localhost")
-                : hasDriver(base);
-        if (!isServed) {
+        List<String> urls = base.startsWith("jdbc:mysql:")
+                ? List.of("jdbc:mysql://localhost", "jdbc:mariadb://localhost")
+                : List.of(base);
+        if (urls.stream().noneMatch(DriverUrl::hasDriver) && urls.stream().noneMatch(DriverUrl::loadDriver)) {
             throw new IllegalArgumentException("No suitable driver found for " + shown
                     + "; add the database's driver, or correct the URL. A shaded jar has to merge META-INF/services");
         }
         return this;
+    }
+
+    /**
+     * Loads the drivers of our class loader until one serves the URL. {@link DriverManager} searches only once, which in an application server is before
+     * the application is there.
+     */
+    private static boolean loadDriver(String url) {
+        Iterator<Driver> drivers = ServiceLoader.load(Driver.class, DriverUrl.class.getClassLoader())
+                .iterator();
+        while (!hasDriver(url)) {
+            try {
+                if (!drivers.hasNext()) {
+                    return false;
+                }
+                Driver unused = drivers.next(); // it registers itself
+            } catch (ServiceConfigurationError | LinkageError e) {
+                LoggerFactory.getLogger(JdbcLeases.class).warn("a JDBC driver cannot be loaded: {}", e.toString());
+                if (e.getCause() instanceof IOException) { // the iterator would throw it for ever
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 }

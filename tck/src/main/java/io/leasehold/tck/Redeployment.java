@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.Watch;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.sql.Driver;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /** Deploys an application that uses leases again and again, as an application server does: each time in a new class loader. */
 public final class Redeployment {
@@ -38,6 +44,9 @@ public final class Redeployment {
 
     /** Prints how many ended applications stay in memory. The argument is the URI of the provider. */
     public static void main(String[] arguments) throws ReflectiveOperationException, IOException {
+        // As in Tomcat, DriverManager has searched for drivers before any application is there.
+        Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
+        var unused = DriverManager.getDrivers();
         List<WeakReference<ClassLoader>> ended = new ArrayList<>();
         for (int i = 0; i < DEPLOYMENTS; i++) {
             ended.add(deploy(arguments[0]));
@@ -75,11 +84,40 @@ public final class Redeployment {
 
         private Application() {}
 
-        /** Holds a lease for a moment. */
+        /** Holds a lease for a moment, and watches and lists its key. */
         public static void run(String uri) throws InterruptedException {
             try (LeaseClient leases = LeaseClient.open(uri);
                     Lease lease = leases.acquire(LeaseSpec.of("redeployed"), SOON)) {
+                CountDownLatch isFree = new CountDownLatch(1);
+                Watch watch = leases.watch("redeployed", record -> {
+                    if (!record.namesLease()) {
+                        isFree.countDown();
+                    }
+                });
+                listIfSupported(leases);
                 lease.release();
+                boolean unused = isFree.await(SOON.toSeconds(), TimeUnit.SECONDS);
+                watch.close();
+            }
+            deregisterDrivers();
+        }
+
+        private static void listIfSupported(LeaseClient leases) throws InterruptedException {
+            try {
+                var unused = leases.admin().list("redeployed", SOON);
+            } catch (UnsupportedOperationException e) {
+                // a provider need not have an admin
+            }
+        }
+
+        /** Tomcat does this for each application that it stops. */
+        private static void deregisterDrivers() {
+            try {
+                for (Driver driver : DriverManager.drivers().toList()) {
+                    DriverManager.deregisterDriver(driver);
+                }
+            } catch (SQLException e) {
+                throw new IllegalStateException(e);
             }
         }
     }

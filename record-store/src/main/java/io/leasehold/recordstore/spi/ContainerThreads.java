@@ -1,10 +1,18 @@
 package io.leasehold.recordstore.spi;
 
+import io.leasehold.LeaseAdmin;
+import io.leasehold.Watch;
+import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the threads of an application server clean. Some drivers leave thread locals on each thread that calls them. Such a thread
@@ -24,8 +32,8 @@ public final class ContainerThreads {
     }
 
     /**
-     * Opens a provider whose calls leave no thread local of the driver on the caller's thread. In a plain JVM it is the provider
-     * itself.
+     * Opens a provider whose calls leave no thread local of the driver on the caller's thread, nor do those of its watches and its
+     * admin. In a plain JVM it is the provider itself.
      *
      * @param opening opens the provider
      * @param areThere whether the current thread has thread locals of the driver; those from before a call stay
@@ -39,23 +47,52 @@ public final class ContainerThreads {
         }
         boolean werePresent = areThere.getAsBoolean();
         try {
-            WriteLeaseProvider provider = opening.get();
-            return (WriteLeaseProvider) Proxy.newProxyInstance(
-                    ContainerThreads.class.getClassLoader(),
-                    new Class<?>[] {WriteLeaseProvider.class},
-                    (proxy, method, arguments) -> {
-                        boolean wereThere = areThere.getAsBoolean();
-                        try {
-                            return method.invoke(provider, arguments);
-                        } catch (InvocationTargetException e) {
-                            throw e.getCause();
-                        } finally {
-                            removeUnless(wereThere, removal);
-                        }
-                    });
+            return cleaning(WriteLeaseProvider.class, opening.get(), areThere, removal);
         } finally {
             removeUnless(werePresent, removal);
         }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a proxy equals only itself
+    private static <T> T cleaning(Class<T> type, T target, BooleanSupplier areThere, Runnable removal) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (method.getName().equals("equals")) { // the target would not recognise its proxy
+                return proxy == arguments[0];
+            }
+            boolean wereThere = areThere.getAsBoolean();
+            try {
+                Object result = method.invoke(target, arguments);
+                return result instanceof Optional<?> optional
+                        ? optional.map(part -> cleaningIfPart(part, areThere, removal))
+                        : cleaningIfPart(result, areThere, removal);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            } finally {
+                removeUnless(wereThere, removal);
+            }
+        };
+        return type.cast(Proxy.newProxyInstance(target.getClass().getClassLoader(), interfaces(type, target), handler));
+    }
+
+    /** A provider returns parts of itself, whose methods reach the driver too. */
+    private static @Nullable Object cleaningIfPart(
+            @Nullable Object result, BooleanSupplier areThere, Runnable removal) {
+        if (result instanceof Watch watch && !watch.equals(Watch.NONE)) {
+            return cleaning(Watch.class, watch, areThere, removal);
+        }
+        if (result instanceof LeaseAdmin admin) {
+            return cleaning(LeaseAdmin.class, admin, areThere, removal);
+        }
+        return result instanceof Sweeper sweeper ? cleaning(Sweeper.class, sweeper, areThere, removal) : result;
+    }
+
+    /** The client asks an admin for further interfaces, so the proxy has all that it can call. */
+    private static Class<?>[] interfaces(Class<?> type, Object target) {
+        return Stream.concat(Stream.of(type), Stream.of(target.getClass().getInterfaces()))
+                .filter(each -> Modifier.isPublic(each.getModifiers()) && !each.isSealed())
+                .filter(each -> each.getModule().isExported(each.getPackageName(), ContainerThreads.class.getModule()))
+                .distinct()
+                .toArray(Class<?>[]::new);
     }
 
     private static void removeUnless(boolean wereThere, Runnable removal) {
