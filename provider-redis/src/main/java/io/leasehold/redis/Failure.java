@@ -46,6 +46,9 @@ final class Failure extends Exception {
     private static final Pattern MISSING_RIGHT =
             Pattern.compile("(?s)ERR .*(ACL failure in script|The user executing the script can't).*");
 
+    /** A proxy does not pass scripts on, or the server has renamed their commands. */
+    private static final Pattern NO_SCRIPTS = Pattern.compile("(?is)(ERR )?(unknown|unsupported) command\\W+eval.*");
+
     private static final Pattern SHARDS = Pattern.compile("(?is)(ERR )?(CROSSSLOT|.*(same slot|non local key)).*");
 
     /** The driver's words for a command that it did not send. */
@@ -95,6 +98,10 @@ final class Failure extends Exception {
         }
         if (word().equals("WRONGTYPE")) {
             return new InvalidLeaseRecordException(key, "record", "a value of another type", A_STRING);
+        }
+        if (hasMessage(NO_SCRIPTS)) { // without the answer, which repeats the script
+            return new LeaseUnavailableException(
+                    "this Redis or its proxy runs no scripts; leases need EVAL and EVALSHA", reason);
         }
         String message = "Redis about '" + key + "': " + story();
         boolean isRefused =
@@ -159,6 +166,17 @@ final class Failure extends Exception {
     /** Whether a script was refused because its keys are not on one shard. */
     boolean isAboutShards() {
         return hasMessage(SHARDS);
+    }
+
+    /** Whether the server's ACL has refused a command or a key, also within a script. */
+    boolean lacksPermission() {
+        return word().equals("NOPERM") || hasMessage(MISSING_RIGHT);
+    }
+
+    /** Whether the other side took the connection, and closed it in place of an answer. */
+    boolean isHangUp() {
+        return causes().map(Failure::text)
+                .anyMatch(text -> text.equals("Connection closed prematurely") || text.contains("Connection reset"));
     }
 
     boolean isUnknownScript() {

@@ -132,7 +132,11 @@ public final class RedisLeases implements ProviderBuilder {
         }
         if (e instanceof Failure || e instanceof RedisException) {
             Failure failure = e instanceof Failure known ? known : new Failure(e);
-            return new LeaseUnavailableException("Redis cannot be used: " + failure.story(), failure.reason());
+            String hint = failure.isHangUp()
+                    ? ". The server hung up without an answer: it expects TLS or a client certificate, or it is a proxy that"
+                            + " has no server or lacks commands that leases need, such as twemproxy"
+                    : "";
+            return new LeaseUnavailableException("Redis cannot be used: " + failure.story() + hint, failure.reason());
         }
         return (RuntimeException) e;
     }

@@ -463,7 +463,7 @@ final class RedisRecordStore implements RecordStore {
                     servers.lookAgain();
                 }
                 if (!e.isWorthAnotherTry() || !backoff.sleepWithin(deadline)) {
-                    throw e.about(key);
+                    throw e.lacksPermission() ? Permissions.denied(e, start) : e.about(key);
                 }
             }
         }
@@ -601,7 +601,15 @@ final class RedisRecordStore implements RecordStore {
                     return Optional.empty();
                 }
                 Deadline deadline = new Deadline(timeouts.get(), clock);
-                KeyScanCursor<String> page = left.element().scan(cursor, matching, deadline);
+                KeyScanCursor<String> page;
+                try {
+                    page = left.element().scan(cursor, matching, deadline);
+                } catch (Failure e) {
+                    if (e.lacksPermission()) {
+                        throw Permissions.denied(e, start);
+                    }
+                    throw e;
+                }
                 cursor = page.isFinished() ? ScanCursor.INITIAL : page;
                 if (page.isFinished()) {
                     left.remove();

@@ -49,7 +49,7 @@ final class Server {
     /** A replica that is silent for so long does not count as reachable any more, see {@link RedisRecordStore#SCRIPT}. */
     private static final Duration REPLICA_SILENCE = Duration.ofSeconds(3);
 
-    private static final String DIGEST = Base16.digest(RedisRecordStore.SCRIPT.getBytes(UTF_8));
+    static final String DIGEST = Base16.digest(RedisRecordStore.SCRIPT.getBytes(UTF_8));
 
     /** Follows a command whose answer names no request. */
     private static final String ONLY_ID = "return {ARGV[1]}";

@@ -10,6 +10,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.tck.ServerProcess;
@@ -22,7 +23,11 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.protocol.CommandType;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -259,6 +264,58 @@ class OpeningTest {
                     .hasMessageContaining("REJECT_COMMANDS");
         } finally {
             RedisServer.shutDown(client);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "~* +@all -evalsha, +evalsha",
+        "~* +@all -eval, +eval",
+        "~* +@all -time, +time",
+        "~* +@all -get, +get",
+        "~* +@all -set, +set",
+        "~* +@all -scan, +scan",
+        "~cache:* +@all, ~prod:lease:*",
+        "%R~* +@all, ~prod:lease:*"
+    })
+    void aMissingPermissionIsNamedAsARuleOfTheAcl(String rules, String missing) {
+        String uri = start("--user", "app on >secret &* " + rules).replace("//", "//app:secret@");
+        try (LeaseClient leases = LeaseClient.open(uri + "?namespace=prod")) {
+            assertThatThrownBy(() -> {
+                        leases.tryAcquire("orders").orElseThrow().close();
+                        leases.admin().list("", Opened.TIMEOUT);
+                    })
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("permission denied: the ACL of this Redis user needs " + missing + " (");
+        }
+    }
+
+    @Test
+    void aServerWithoutScriptsIsNamed() {
+        try (LeaseClient leases = LeaseClient.open(start("--rename-command", "EVAL hidden"))) {
+            assertThatThrownBy(() -> leases.tryAcquire("orders"))
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("runs no scripts; leases need EVAL and EVALSHA");
+        }
+    }
+
+    /** twemproxy closes the connection at the first command that it does not know. */
+    @ParameterizedTest
+    @ValueSource(strings = {"redis", "redis-cluster"})
+    void aProxyThatHangsUpIsNamed(String scheme) throws Exception {
+        try (ServerSocket proxy = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            DaemonThreads.start("hangs-up", () -> {
+                while (!proxy.isClosed()) {
+                    try (Socket client = proxy.accept()) {
+                        int unused = client.getInputStream().read(new byte[4096]);
+                    } catch (IOException e) {
+                        // the test has ended
+                    }
+                }
+            });
+            assertThatThrownBy(() -> LeaseClient.open(scheme + "://127.0.0.1:" + proxy.getLocalPort()))
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContainingAll("hung up without an answer", "TLS", "twemproxy");
         }
     }
 }
