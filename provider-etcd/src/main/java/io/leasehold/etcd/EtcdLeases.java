@@ -88,7 +88,7 @@ public final class EtcdLeases implements ProviderBuilder {
     private static RecordStore store(
             EtcdConnection connection, Namespace records, ProviderContext context, EtcdServer.Findings found) {
         found.faults().warnings().forEach(LOG::warn);
-        found.faults().harmless().ifPresent(LOG::info);
+        found.faults().harmless().ifPresent(LOG::debug);
         found.missing().forEach(context::withdrawn);
         return new EtcdRecordStore(connection, records, found, context);
     }

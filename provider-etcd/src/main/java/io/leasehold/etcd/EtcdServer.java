@@ -43,6 +43,9 @@ final class EtcdServer {
     /** What a member gets in any case to tell its version. */
     private static final Duration LEAST_FOR_VERSIONS = Duration.ofSeconds(2);
 
+    /** The flags only decide about a warning, so the opening does not wait long for them. */
+    private static final Duration MAX_WAIT_FOR_FLAGS = Duration.ofSeconds(2);
+
     private final EtcdConnection connection;
     private final ByteSequence probe;
     private final Duration timeout;
@@ -82,7 +85,7 @@ final class EtcdServer {
         Faults faults = new Faults();
         List<Member> members = members(faults);
         List<String> targets = given.isEmpty() ? advertised(members) : given;
-        versions(targets, timeout.minus(opening.left()), faults);
+        List<String> answering = versions(targets, timeout.minus(opening.left()), faults);
         int voters =
                 (int) members.stream().filter(member -> !member.isLearner()).count();
         Map<Capability, String> missing = faults.missing(voters);
@@ -93,7 +96,7 @@ final class EtcdServer {
                             + MEMBERS_TO_LOSE_ONE + " to go on without one");
         }
         Quota quota = new Quota(connection, probe, targets, tls);
-        history(quota, faults);
+        history(quota, answering, faults);
         return new Findings(cluster.get(), batchSize, missing, faults, quota);
     }
 
@@ -131,32 +134,39 @@ final class EtcdServer {
                 .toList();
     }
 
-    /** A member that hangs must not hold up the opening. The others have shown how long a new connection and an answer take. */
-    private void versions(List<String> targets, Duration takenSoFar, Faults faults) throws InterruptedException {
+    /**
+     * Returns the members that have answered. One that hangs must not hold up the opening. The others have shown how long a new connection and an
+     * answer take.
+     */
+    private List<String> versions(List<String> targets, Duration takenSoFar, Faults faults)
+            throws InterruptedException {
         Deadline deadline =
                 Members.after(Durations.min(timeout, Durations.max(LEAST_FOR_VERSIONS, takenSoFar.multipliedBy(2))));
         List<Sent<StatusResponse>> answers = targets.stream()
                 .map(target -> connection.sendToMember(client -> client.status(target)))
                 .toList();
+        List<String> answering = new ArrayList<>();
         try {
             for (int i = 0; i < targets.size(); i++) {
                 try {
                     faults.found(answers.get(i).answer(deadline).getVersion());
+                    answering.add(targets.get(i));
                 } catch (ExecutionException | TimeoutException e) {
                     LOG.debug("{} does not tell its version", targets.get(i), e);
                 }
             }
+            return answering;
         } finally {
             answers.forEach(Sent::cancel);
         }
     }
 
-    private void history(Quota quota, Faults faults) throws InterruptedException {
+    private void history(Quota quota, List<String> answering, Faults faults) throws InterruptedException {
         try {
-            if (quota.isHistoryWhole(timeout)) {
+            if (quota.isHistoryWhole(timeout) && !haveCompactionFlag(quota, answering)) {
                 faults.warnings.add(
-                        "etcd has not compacted its history yet, and by default it never does. Each heartbeat adds to it. When the quota"
-                                + " is reached, nobody can acquire a lease. Set --auto-compaction-retention=1h; 'leasehold doctor' says how much time is left");
+                        "etcd has not compacted its history yet. By default it never does, and refuses all leases once its quota is reached."
+                                + " Set --auto-compaction-retention=1h, unless etcd's environment or configuration file does that");
             }
         } catch (ExecutionException | TimeoutException e) {
             if (EtcdErrors.isForbidden(e)) {
@@ -166,9 +176,14 @@ final class EtcdServer {
         }
     }
 
+    private boolean haveCompactionFlag(Quota quota, List<String> members) {
+        Duration each = Durations.min(timeout, MAX_WAIT_FOR_FLAGS);
+        return !members.isEmpty() && members.stream().allMatch(member -> quota.hasCompactionFlag(member, each));
+    }
+
     /**
-     * The faults of the servers' versions that matter to leases, from etcd's change logs. Those of etcd leases and of stale reads only
-     * warn, because nothing here rests on either.
+     * The faults of the servers' versions that matter to leases, from etcd's change logs. Those of etcd leases and of stale reads are only
+     * logged at DEBUG, because nothing here rests on either.
      */
     static final class Faults {
 

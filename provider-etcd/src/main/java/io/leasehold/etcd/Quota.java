@@ -8,6 +8,7 @@ import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.options.GetOption;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
 import java.time.Duration;
@@ -132,12 +133,17 @@ record Quota(EtcdConnection connection, ByteSequence probe, List<String> targets
                         status.getDbSize(),
                         quotaIn(page(target, "/metrics", share), status.getDbSize()),
                         status.getErrorList().stream().anyMatch(error -> error.contains("NOSPACE")),
-                        RETENTION.matcher(page(target, "/debug/vars", share)).find()));
+                        hasCompactionFlag(target, share)));
             } catch (ExecutionException | TimeoutException e) {
                 LOG.debug("{} does not tell the size of its database", target, e);
             }
         }
         return new Usage(List.copyOf(members));
+    }
+
+    /** Whether the member's command line asks for compaction. False also if the member does not show it. */
+    boolean hasCompactionFlag(String target, Duration timeout) {
+        return RETENTION.matcher(page(target, "/debug/vars", timeout)).find();
     }
 
     /** Only the metrics tell it; the status does from etcd 3.6 on. The largest number if there is none, or if it is not told and cannot be the default. */
@@ -156,7 +162,8 @@ record Quota(EtcdConnection connection, ByteSequence probe, List<String> targets
         String address =
                 (tls.isPresent() ? "https:/" : "http:/") + URI.create(target).getPath() + path;
         try {
-            URLConnection page = URI.create(address).toURL().openConnection();
+            URLConnection page = URI.create(address).toURL().openConnection(Proxy.NO_PROXY); // the route of gRPC
+            page.setRequestProperty("Connection", "close"); // or the JDK keeps it, and a thread, beyond our close()
             int millis = (int) Math.max(1, Math.min(timeout.toMillis(), Integer.MAX_VALUE)); // zero means no limit
             page.setConnectTimeout(millis);
             page.setReadTimeout(millis);
@@ -166,7 +173,7 @@ record Quota(EtcdConnection connection, ByteSequence probe, List<String> targets
             try (InputStream text = page.getInputStream()) {
                 return new String(text.readAllBytes(), UTF_8);
             }
-        } catch (IOException e) {
+        } catch (IOException | IllegalArgumentException e) { // gRPC takes names that a URL cannot have
             LOG.debug("{} does not serve {}", target, path, e);
             return "";
         }
