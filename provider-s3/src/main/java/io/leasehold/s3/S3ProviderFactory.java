@@ -37,8 +37,8 @@ public final class S3ProviderFactory extends RecordStoreFactory {
     private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
             "forget-keys",
             Forgetting.OFF,
-            "On lets this client delete the records of unused keys, if the server deletes conditionally. Set it only when"
-                    + " no client of the first release is left.");
+            "On lets this client delete the records of unused keys, if the server deletes conditionally."
+                    + " For a store that is in use, first read docs/operate/upgrade.md.");
 
     private static final Setting<Integer> MAX_CONNECTIONS = maxConnections(64);
 

@@ -45,8 +45,7 @@ final class S3RecordStore extends BlockingStore<S3Client> {
     private final Optional<Duration> redDbTtl;
     private final UnaryOperator<StoreFeatures.Builder> readCosts;
     private volatile Optional<String> obstacleToForgetting = Optional.of(
-            "clients of the first release may use this folder and would repeat the tokens of a forgotten key; set"
-                    + " forget-keys=on when none is left");
+            "the cleanup is off by default; set forget-keys=on (for a folder that is in use, first read docs/operate/upgrade.md)");
 
     /**
      * Sends nothing yet.

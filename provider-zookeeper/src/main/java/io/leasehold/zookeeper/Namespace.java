@@ -53,6 +53,11 @@ final class Namespace {
         return isEnsemble;
     }
 
+    /** Whether any client has opened the namespace with {@code forget-keys=on}. */
+    boolean isCleanupOn() {
+        return Arrays.equals(marker, Layout.FORGETTING_MARKER);
+    }
+
     boolean forgetsKeys() {
         return forgetsKeys;
     }
@@ -101,17 +106,14 @@ final class Namespace {
         if (!isEnsemble) {
             missing.put(Capability.SURVIVES_FAILOVER, "the server stands alone: it is no member of an ensemble");
         }
-        Optional<String> obstacle = obstacleToForgetting(zk, deadline);
-        obstacle.ifPresent(reason -> missing.put(Capability.FORGETS_KEYS, reason));
-        forgetsKeys = obstacle.isEmpty();
+        if (isCleanupOn()) {
+            obstacleToForgetting(zk, deadline).ifPresent(reason -> missing.put(Capability.FORGETS_KEYS, reason));
+            forgetsKeys = !missing.containsKey(Capability.FORGETS_KEYS);
+        }
         return missing;
     }
 
     private Optional<String> obstacleToForgetting(ZooKeeper zk, Deadline deadline) throws InterruptedException {
-        if (!Arrays.equals(marker, Layout.FORGETTING_MARKER)) {
-            return Optional.of("clients of the first release may use " + layout.root()
-                    + " and would repeat the tokens of a forgotten key; set forget-keys=on when none is left");
-        }
         try {
             new Deletions(zk, guards, deadline).probe(layout.buckets().get(0), acl);
             return Optional.empty();

@@ -52,8 +52,8 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
     private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
             "forget-keys",
             Forgetting.OFF,
-            "On lets all clients of the namespace delete the records of unused keys, for good. Set it only when no client"
-                    + " of the first release is left.");
+            "On lets all clients of the namespace delete the records of unused keys, for good."
+                    + " For a store that is in use, first read docs/operate/upgrade.md.");
 
     static final List<Setting<?>> ALL = List.of(
             NAMESPACE,

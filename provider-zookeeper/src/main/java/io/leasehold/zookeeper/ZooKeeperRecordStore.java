@@ -11,6 +11,7 @@ import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.Retries;
@@ -83,6 +84,18 @@ final class ZooKeeperRecordStore implements RecordStore {
     /** See {@link Namespace#prepare}. */
     Map<Capability, String> prepare(boolean startsForgetting, Duration timeout) throws InterruptedException {
         return namespace.prepare(startsForgetting, timeout);
+    }
+
+    /** A default is no fault of the servers, so it is not reported to the context, which would log it. */
+    @Override
+    public StoreFeatures features(StoreFeatures declared) {
+        return namespace.isCleanupOn()
+                ? declared
+                : declared.toBuilder()
+                        .without(
+                                Capability.FORGETS_KEYS,
+                                "the cleanup is off by default; set forget-keys=on (for a namespace that is in use, first read docs/operate/upgrade.md)")
+                        .build();
     }
 
     @Override
