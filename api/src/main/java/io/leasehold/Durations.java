@@ -45,7 +45,7 @@ public final class Durations {
                     .reduce(Duration.ZERO, Duration::plus);
         } catch (ArithmeticException | DateTimeParseException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is too long; the maximum is " + Long.MAX_VALUE + " s", e);
+                    "'" + Secrets.excerpt(text) + "' is too long; the maximum is " + Long.MAX_VALUE + " s", e);
         }
     }
 
@@ -66,7 +66,7 @@ public final class Durations {
             return Duration.parse(plain.startsWith("p") ? plain : "PT" + plain);
         } catch (DateTimeParseException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not a duration; write it as 250ms, 15s, 2m, 1h or 7d");
+                    "'" + Secrets.excerpt(text) + "' is not a duration; write it as 250ms, 15s, 2m, 1h or 7d");
         }
     }
 

@@ -41,7 +41,8 @@ public record Fence(String key, FencingToken token, LeaseId leaseId) {
     public static Fence parse(String text) {
         String[] parts = text.split(":", PARTS);
         if (parts.length != PARTS) {
-            throw new IllegalArgumentException("fence '" + text + "' is not of the form TOKEN:LEASE-ID:KEY");
+            throw new IllegalArgumentException(
+                    "fence '" + Secrets.excerpt(text) + "' is not of the form TOKEN:LEASE-ID:KEY");
         }
         return new Fence(decoded(parts[2]), FencingToken.parse(parts[0]), LeaseId.parse(parts[1]));
     }
@@ -49,7 +50,8 @@ public record Fence(String key, FencingToken token, LeaseId leaseId) {
     private static String decoded(String encoded) {
         String key = URLDecoder.decode(encoded, StandardCharsets.UTF_8);
         if (!encoded(key).equals(encoded)) {
-            throw new IllegalArgumentException("the key '" + encoded + "' of a fence is not percent-encoded UTF-8");
+            throw new IllegalArgumentException(
+                    "the key '" + Secrets.excerpt(encoded) + "' of a fence is not percent-encoded UTF-8");
         }
         return key;
     }

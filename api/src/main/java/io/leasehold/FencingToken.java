@@ -71,14 +71,16 @@ public record FencingToken(long term, long generation) implements Comparable<Fen
      */
     public static FencingToken parse(String text) {
         if (!text.matches("\\d{1,20}-\\d{1,20}")) {
-            throw new IllegalArgumentException("fencing token '" + text + "' is not of the form TERM-GENERATION");
+            throw new IllegalArgumentException(
+                    "fencing token '" + Secrets.excerpt(text) + "' is not of the form TERM-GENERATION");
         }
         int hyphen = text.indexOf('-');
         try {
             return new FencingToken(
                     Long.parseLong(text.substring(0, hyphen)), Long.parseLong(text.substring(hyphen + 1)));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("fencing token '" + text + "' has a number above " + Long.MAX_VALUE, e);
+            throw new IllegalArgumentException(
+                    "fencing token '" + Secrets.excerpt(text) + "' has a number above " + Long.MAX_VALUE, e);
         }
     }
 

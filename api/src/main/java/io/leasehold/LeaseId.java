@@ -32,7 +32,7 @@ public record LeaseId(long high, long low) {
      */
     public static LeaseId parse(String text) {
         if (text.length() != TEXT_LENGTH || !text.chars().allMatch(HexFormat::isHexDigit)) {
-            throw new IllegalArgumentException("lease id '" + text + "' is not 32 hexadecimal digits");
+            throw new IllegalArgumentException("lease id '" + Secrets.excerpt(text) + "' is not 32 hexadecimal digits");
         }
         int half = TEXT_LENGTH / 2;
         return new LeaseId(

@@ -117,6 +117,11 @@ public final class ProviderSettings {
         String userInfo = parts.group("userInfo");
         String hosts = parts.group("hosts");
         String settings = parts.group("settings");
+        if (uri.indexOf('@', parts.start("path")) >= 0) { // first: what was read as a host may be half a password
+            throw new IllegalArgumentException(
+                    "a provider URI has a '@' behind its hosts, probably because its password has a '/' or '?';"
+                            + " percent-encode '/', '?' and '%' in credentials as %2F, %3F and %25, and any other '@' as %40");
+        }
         if (userInfo != null) {
             builder.userInfo(decoded(userInfo));
         }
@@ -124,11 +129,6 @@ public final class ProviderSettings {
             builder.hosts(hosts.split(",", -1));
         } else if (userInfo != null) {
             throw new IllegalArgumentException("a provider URI has credentials but no host behind its '@'");
-        }
-        if (uri.indexOf('@', parts.start("path")) >= 0) {
-            throw new IllegalArgumentException(
-                    "a provider URI has a '@' behind its hosts; write it as %40 there, and '/', '?', '%'"
-                            + " and '@' inside credentials as %2F, %3F, %25 and %40");
         }
         if (settings != null) {
             for (String setting : settings.split("&", -1)) {
@@ -259,8 +259,9 @@ public final class ProviderSettings {
         }
         if (known.stream().noneMatch(Setting::isForOthers)) {
             for (String given : new TreeSet<>(others(known).keySet())) {
-                throw new IllegalArgumentException("'" + scheme + ":' has no setting '" + Secrets.maskValue(given)
-                        + "'; it knows " + (names.isEmpty() ? "none" : String.join(", ", names)));
+                throw new IllegalArgumentException(
+                        "'" + scheme + ":' has no setting '" + Secrets.excerpt(Secrets.maskValue(given))
+                                + "'; it knows " + (names.isEmpty() ? "none" : String.join(", ", names)));
             }
         }
         if (sslContext.isPresent() && !names.contains(Tls.CA.name())) {
@@ -338,7 +339,7 @@ public final class ProviderSettings {
          */
         public Builder set(String name, String value) {
             if (values.putIfAbsent(name, value) != null) {
-                throw new IllegalArgumentException("setting '" + name + "' is given twice");
+                throw new IllegalArgumentException("setting '" + Secrets.excerpt(name) + "' is given twice");
             }
             return this;
         }
@@ -450,7 +451,8 @@ public final class ProviderSettings {
             try {
                 return parser.apply(text);
             } catch (IllegalArgumentException | DateTimeException e) {
-                String shown = Secrets.maskValue(text); // the next setting is part of the text if its '&' is missing
+                // the next setting is part of the text if its '&' is missing
+                String shown = Secrets.excerpt(Secrets.maskValue(text));
                 throw new IllegalArgumentException(
                         "setting '" + name + "' is '" + shown + "'; needed: " + form, shown.equals(text) ? e : null);
             }

@@ -3,7 +3,7 @@ package io.leasehold;
 import io.leasehold.internal.Internal;
 import java.util.regex.Pattern;
 
-/** Replaces passwords and private keys by {@code ***} in what is about to be shown or logged. */
+/** Replaces passwords and private keys by {@code ***} in what is about to be shown or logged, and shortens it without uncovering one. */
 @Internal
 public final class Secrets {
 
@@ -22,7 +22,35 @@ public final class Secrets {
 
     private static final Pattern LOGIN_IN_A_SENTENCE = Pattern.compile("(//|:/(?=[^/\\s]*:))\\S*@");
 
+    private static final int MAX_VALUE_CHARS = 160;
+
+    /** Some drivers need half of it to say what they have tried. */
+    private static final int MAX_MESSAGE_CHARS = 4000;
+
+    private static final int CHARS_AT_EACH_END = 200;
+
     private Secrets() {}
+
+    /** {@return a value that an error quotes, or its beginning and its length if it is long} */
+    public static String excerpt(String value) {
+        if (value.length() <= MAX_VALUE_CHARS) {
+            return value;
+        }
+        String beginning = maskValue(value.substring(0, MAX_VALUE_CHARS));
+        boolean mayEndInLogin = value.indexOf('@', MAX_VALUE_CHARS) >= 0;
+        return (mayEndInLogin ? beginning.replaceFirst("(?s):.*", ":") : beginning) + "... (" + value.length()
+                + " characters)";
+    }
+
+    /** {@return the message, or only its two ends if it quotes a huge input} */
+    public static String shortenMessage(String message) {
+        String masked = message.length() <= MAX_MESSAGE_CHARS ? message : maskMessage(message);
+        if (masked.length() <= MAX_MESSAGE_CHARS) {
+            return masked;
+        }
+        return masked.substring(0, CHARS_AT_EACH_END) + " ... (" + (masked.length() - 2 * CHARS_AT_EACH_END)
+                + " more characters) ... " + masked.substring(masked.length() - CHARS_AT_EACH_END);
+    }
 
     /** Masks one value, such as a URI or an argument, which may be malformed. Nothing tells where a password ends, so all that follows it goes too. */
     public static String maskValue(String value) {

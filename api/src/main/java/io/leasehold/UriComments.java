@@ -30,7 +30,7 @@ final class UriComments {
     static void check(String comment, boolean isInUse) {
         if (!isInUse) {
             throw new IllegalArgumentException(
-                    "the URI has '" + comment
+                    "the URI has '" + Secrets.excerpt(comment)
                             + "', which would become a part of the name of a new store. Put a comment on a line of its own, or write # as %23 if it belongs to the name");
         }
         LoggerFactory.getLogger(LeaseClient.class)

@@ -70,8 +70,8 @@ final class LossCause {
             return silence;
         }
         return miss.why() instanceof LeaseException
-                ? "the store did not answer: " + silence + "; the last error: "
-                        + miss.why().getMessage()
+                ? (AccessDenial.isCauseOf(miss.why()) ? "the store denied access: " : "the store did not answer: ")
+                        + silence + "; the last error: " + miss.why().getMessage()
                 : silence + "; the last error: " + miss.why();
     }
 }

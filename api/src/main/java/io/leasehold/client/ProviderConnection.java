@@ -369,7 +369,11 @@ final class ProviderConnection implements AutoCloseable {
             silentSince = now;
         } else if (!outage && now - since >= OUTAGE.toNanos()) {
             outage = true;
-            LOG.warn("the store does not answer; leases are lost if this lasts: {}", why.toString());
+            if (AccessDenial.isCauseOf(why)) {
+                LOG.warn("the store denies this client access; leases are lost if this lasts: {}", why.getMessage());
+            } else {
+                LOG.warn("the store does not answer; leases are lost if this lasts: {}", why.toString());
+            }
         }
     }
 

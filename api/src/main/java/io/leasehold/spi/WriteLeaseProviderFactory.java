@@ -1,9 +1,11 @@
 package io.leasehold.spi;
 
 import io.leasehold.Capability;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.Secrets;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,6 +17,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -79,11 +82,24 @@ public interface WriteLeaseProviderFactory {
      *     be loaded; if a setting is unknown or malformed; or if the driver's libraries clash, as {@link LinkageErrors} says
      */
     static WriteLeaseProvider open(ProviderSettings settings, ProviderContext context) {
-        return LinkageErrors.whileOpening(() -> {
-            WriteLeaseProviderFactory factory = factoryOf(settings.scheme());
-            settings.requireOnly(factory.settings());
-            return factory.create(settings, context);
-        });
+        try {
+            return LinkageErrors.whileOpening(() -> {
+                WriteLeaseProviderFactory factory = factoryOf(settings.scheme());
+                settings.requireOnly(factory.settings());
+                return factory.create(settings, context);
+            });
+        } catch (IllegalArgumentException e) {
+            throw shortened(e, IllegalArgumentException::new);
+        } catch (LeaseUnavailableException e) {
+            throw shortened(e, LeaseUnavailableException::new);
+        }
+    }
+
+    /** Providers and drivers quote parts of the URI, however long. So would the cause, which is therefore left out. */
+    private static RuntimeException shortened(RuntimeException error, Function<String, RuntimeException> ofSameType) {
+        String message = String.valueOf(error.getMessage());
+        String shortened = Secrets.shortenMessage(message);
+        return shortened.equals(message) ? error : ofSameType.apply(shortened);
     }
 
     private static WriteLeaseProviderFactory factoryOf(String scheme) {

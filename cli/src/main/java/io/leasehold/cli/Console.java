@@ -243,7 +243,7 @@ final class Console {
 
     /** Prints one line to stderr: the message, or a JSON object with the message and the facts. */
     void tell(String message, Map<String, Object> facts) {
-        String line = withoutCredentials(withoutSecretArguments(message));
+        String line = Secrets.shortenMessage(withoutCredentials(withoutSecretArguments(message)));
         if (jsonErrors) {
             Map<String, Object> all = new LinkedHashMap<>(facts);
             all.put("message", line);
