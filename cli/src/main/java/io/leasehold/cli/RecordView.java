@@ -59,8 +59,20 @@ record RecordView(LeaseRecord record, Instant now, String damage) {
                 : plain;
     }
 
+    /** The token that the holder's work had. A minimum hold is a grant of its own, which follows the job's. */
     String token() {
-        return record.token().map(FencingToken::toString).orElse("-");
+        return record.token()
+                .map(token -> LeaseRules.isMinimumHold(record) && token.generation() > 1
+                        ? new FencingToken(token.term(), token.generation() - 1)
+                        : token)
+                .map(FencingToken::toString)
+                .orElse("-");
+    }
+
+    /** A record also keeps the revocation of the lease before its own. */
+    boolean isOfThisLease(LeaseRecord.Revocation revoked) {
+        return record.leaseId().or(record::lastReleased).equals(Optional.of(revoked.leaseId()))
+                || !revoked.at().isBefore(record.acquiredAt());
     }
 
     String holder() {
@@ -115,9 +127,7 @@ record RecordView(LeaseRecord record, Instant now, String damage) {
                             .toList());
         }
         record.revoked().ifPresent(revoked -> {
-            boolean isOfThisLease = record.leaseId().or(record::lastReleased).equals(Optional.of(revoked.leaseId()))
-                    || !revoked.at().isBefore(record.acquiredAt());
-            String name = isOfThisLease ? "revoked" : "previousRevoked";
+            String name = isOfThisLease(revoked) ? "revoked" : "previousRevoked";
             fields.put(name + "By", revoked.who());
             fields.put(name + "Why", revoked.why());
             fields.put(name + "At", revoked.at());

@@ -1,6 +1,5 @@
 package io.leasehold.cli;
 
-import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
@@ -31,7 +30,7 @@ final class ShowCommands {
             header = "Show who holds KEY.",
             description = """
                     The state of KEY is one of these:
-                      unused    Nobody has ever held it.
+                      unused    Nobody has held it, or its record was deleted.
                       free      Nobody holds it.
                       reserved  Nobody holds it. For a while, only the successor that was named can get it.
                       held      Somebody holds it.
@@ -53,9 +52,9 @@ final class ShowCommands {
             try (LeaseClient client = open()) {
                 LeaseRecord record = client.inspect(key).orElseGet(() -> LeaseRecord.neverUsed(key));
                 RecordView view = new RecordView(record, Instant.now());
-                Map<String, Object> fields = view.fields();
                 List<RecipeView> recipes = record.namesLease() ? List.of() : RecipeSearch.find(client, key);
                 if (json) {
+                    Map<String, Object> fields = view.fields();
                     if (!recipes.isEmpty()) {
                         fields.put(
                                 "recipes",
@@ -63,14 +62,7 @@ final class ShowCommands {
                     }
                     console.json(fields);
                 } else {
-                    fields.put("state", view.state());
-                    fields.remove("minimumHold");
-                    console.fields(fields);
-                    if (view.state().equals("minimum-hold")) {
-                        console.line("\nThe job has finished. Its key stays taken for another "
-                                + Durations.rounded(Duration.between(view.now(), record.expiresAt()))
-                                + "; 'leasehold revoke' frees it safely.");
-                    }
+                    console.table(RecordFacts.of(view));
                     recipes.forEach(recipe -> console.line("\n" + recipe.label() + "\n" + recipe.advice()));
                 }
                 return ExitCode.OK;
@@ -80,8 +72,9 @@ final class ShowCommands {
 
     @Command(
             name = "list",
-            header = "List all keys that were ever used.",
+            header = "List the keys that have a record in the store.",
             description = """
+                    A free key is listed until the cleanup or 'leasehold forget' deletes its record. \
                     Records that cannot be read come last, each with the reason.
 
                     The keys of a recipe share one row, such as 'exports/~permits: 2 of 3 held'. It has the state of the key \

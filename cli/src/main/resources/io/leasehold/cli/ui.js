@@ -126,10 +126,13 @@ function unseen(from, until) {
 
 function showHour() {
   const until = now();
-  const from = until - 60 * MINUTE;
+  const first = last.firstLook && Date.parse(last.firstLook);
+  const hourAgo = until - 60 * MINUTE;
+  const from = Math.max(hourAgo, Math.min(first || hourAgo, until - 1)); // the strip grows until it covers an hour
+  const span = until - from;
   const place = (shown, begin, end) => {
-    shown.style.left = (begin - from) / (60 * MINUTE) * 100 + '%';
-    shown.style.width = (end - begin) / (60 * MINUTE) * 100 + '%';
+    shown.style.left = (begin - from) / span * 100 + '%';
+    shown.style.width = (end - begin) / span * 100 + '%';
     return shown;
   };
   const losses = Object.entries(last.lossesPerMinute).map(([minute, count]) => [minute * MINUTE, count]);
@@ -137,7 +140,8 @@ function showHour() {
   $('strip').replaceChildren(
     ...unseen(from, until).map(([begin, end]) => place(element('div', 'unseen'), begin, end)),
     ...losses.map(([minute, count]) => {
-      const bar = place(element('div', 'loss'), minute, minute + MINUTE * 0.85);
+      const begin = Math.max(from, minute);
+      const bar = place(element('div', 'loss'), begin, begin + span / 60 * 0.85);
       bar.style.height = Math.max(20, count / most * 100) + '%';
       bar.title = clock(minute, false) + ': ' + count + ' lost';
       return bar;
@@ -145,13 +149,12 @@ function showHour() {
   const total = losses.reduce((sum, [, count]) => sum + count, 0);
   $('strip').setAttribute('aria-label', total === 0 ? 'Nothing was lost.'
     : plural(total, 'lease was lost: ', 'leases were lost: ') + losses.map(([minute, count]) => count + ' at ' + clock(minute, false)).join(', ') + '.');
-  const marks = [0, 15, 30, 45].map(minutes => clock(from + minutes * MINUTE, false));
+  const marks = [0, 1, 2, 3].map(quarter => clock(from + quarter * span / 4, span < 10 * MINUTE));
   fill($('scale'), marks.join(), () => [...marks, 'now'].map(mark => element('span', '', mark)));
-  const first = last.firstLook && Date.parse(last.firstLook);
   const notes = [];
   if (!first) notes.push('Nobody has watched yet.');
-  else if (!total) notes.push(first > from ? 'Nothing was lost.' : 'Nothing was lost in the last hour.');
-  if (first > from) notes.push('Watching since ' + clock(first) + '. What was before is not known.');
+  else if (!total) notes.push(first > hourAgo ? 'Nothing was lost.' : 'Nothing was lost in the last hour.');
+  if (first > hourAgo) notes.push('Watching since ' + clock(first) + '. What was before is not known.');
   const gaps = unseen(Math.max(from, first || until), until);
   if (gaps.length) notes.push('The store was away for ' + duration(gaps.reduce((sum, [begin, end]) => sum + end - begin, 0)) + '.');
   fill($('watched'), notes.join(' '));
@@ -185,6 +188,12 @@ const rows = new Map();
 /** A plain key may have the text of a recipe, but no key has a line end. */
 const idOf = lease => isRecipe(lease) ? lease.key + '\n' : lease.key;
 
+/** Long keys mostly differ at their end. */
+function withoutMiddle(key) {
+  const characters = [...key];
+  return characters.length <= 80 ? key : characters.slice(0, 30).join('') + '…' + characters.slice(-45).join('');
+}
+
 /** Keeps the row of a key, so that the focus stays on it. */
 function rowOf(lease) {
   let row = rows.get(idOf(lease));
@@ -201,7 +210,8 @@ function rowOf(lease) {
       holder.colSpan = 3;
       since.hidden = left.hidden = true;
     }
-    const button = element('button', '', element('span', 'clamp', foreign(lease.key)));
+    const button = element('button', '', foreign(withoutMiddle(lease.key)));
+    button.title = lease.key;
     button.type = 'button';
     button.addEventListener('click', () => isRecipe(row.lease) ? find(row.lease.key + '/') : openLease(row.lease));
     key.append(button);
@@ -243,7 +253,7 @@ function showRows() {
   $('back').hidden = !wantsSingleKeys();
   $('none').hidden = last.found > 0;
   fill($('none'), !last.lastLook ? 'Waiting for the store.' : !last.hasAllKeys ? 'Still reading the keys.'
-    : last.keys === 0 ? 'No key was ever used.' : 'No key fits.');
+    : last.keys === 0 ? 'The store has no keys.' : 'No key fits.');
   const hidden = last.found - last.leases.length;
   $('more').hidden = hidden <= 0;
   fill($('more'), 'Show more of ' + plural(last.found, 'row', 'rows'));
@@ -252,7 +262,9 @@ function showRows() {
 /** The texts that change by themselves, between two answers. */
 function showTimes() {
   if (!last) return;
-  fill($('updated'), last.lastLook ? plural(last.keys, 'key', 'keys') + (last.hasAllKeys ? '' : ' so far')
+  const allRows = Object.values(last.states).reduce((sum, count) => sum + count, 0);
+  const inRows = !wanted.find && allRows !== last.keys ? ' in ' + plural(allRows, 'row', 'rows') : ''; // a recipe has one row
+  fill($('updated'), last.lastLook ? plural(last.keys, 'key', 'keys') + inRows + (last.hasAllKeys ? '' : ' so far')
     + ', updated at ' + clock(Date.parse(last.lastLook)) : '');
   for (const row of rows.values()) {
     const lease = row.lease;
@@ -300,7 +312,7 @@ function showLease() {
   if (lease.reservedFor) facts.push(['Reserved for', lease.reservedFor]);
   if (lease.waiters) facts.push(['Waiting', lease.waiters.join('\n')]);
   if (lease.ttlMillis && !lease.minimumHold) facts.push(['Ttl', lease.ttlMillis / 1000 + ' s']);
-  if (lease.token) facts.push(['Fencing token', lease.token.replace(/\b0+(?=\d)/g, '')]);
+  if (lease.token) facts.push(['Fencing token', tokenOfWork(lease)]);
   for (const [name, value] of Object.entries(lease.attributes ?? {})) if (name !== 'leasehold.minimumHold') facts.push([name, value]);
   fill($('facts'), JSON.stringify(facts), () => facts.flatMap(([name, value]) =>
     [element('dt', '', foreign(name)), element('dd', '', foreign(value))]));
@@ -312,6 +324,12 @@ function showLease() {
     return option;
   }));
   showEffect();
+}
+
+/** A minimum hold is a grant of its own, which follows the job's. */
+function tokenOfWork(lease) {
+  const [term, generation] = lease.token.split('-').map(BigInt);
+  return term + '-' + (lease.minimumHold && generation > 1n ? generation - 1n : generation);
 }
 
 function showEffect() {

@@ -144,13 +144,13 @@ class OperatorCommandsTest {
 
     @Test
     void inspectShowsAnUnusedAHeldAndAFreeKey() throws InterruptedException {
-        assertThat(run("inspect", "k").out()).contains("state       unused");
+        assertThat(run("inspect", "k").out()).isEqualTo("Key    k\nState  unused\n");
         try (Lease lease = acquire("k")) {
             assertThat(run("inspect", "k").out())
                     .contains(
                             "held",
                             "ann",
-                            lease.token().text(),
+                            "Fencing token  " + lease.token() + "\n",
                             lease.fence().leaseId().toString());
         }
         assertThat(run("inspect", "--json", "k").out()).matches("\\{\"key\":\"k\",\"state\":\"free\",.*}\n");
@@ -197,7 +197,7 @@ class OperatorCommandsTest {
                 .isEqualTo("revoked 'k' of ann, token 1-1; others can get it when its ttl of 10 s has passed\n");
         assertThat(lease.ended().toCompletableFuture().get(60, TimeUnit.SECONDS))
                 .isEqualTo(LossReason.REVOKED);
-        assertThat(run("inspect", "k").out()).contains("revokedBy   bob", "revokedWhy  it hangs");
+        assertThat(run("inspect", "k").out()).containsPattern("Revoked +by bob, .* ago\\): it hangs\n");
     }
 
     @Test

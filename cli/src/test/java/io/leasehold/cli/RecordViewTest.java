@@ -6,11 +6,14 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Revocation;
+import io.leasehold.LeaseSpec;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class RecordViewTest {
@@ -60,5 +63,41 @@ class RecordViewTest {
                         + "\"token\":\"00000000000000000001-00000000000000000007\","
                         + "\"leaseId\":\"00000000000000010000000000000002\",\"holder\":\"ann\",\"ttlMillis\":15000,\"beat\":3,"
                         + "\"acquiredAt\":\"2026-01-02T03:03:56Z\",\"expiresAt\":\"2026-01-02T03:04:11Z\"}\n");
+    }
+
+    private static List<String> facts(LeaseRecord record) {
+        return RecordFacts.of(view(record)).stream()
+                .map(row -> String.join(": ", row))
+                .toList();
+    }
+
+    @Test
+    void inspectHasTheWordsOfThePage() {
+        Revocation earlier = new Revocation(new LeaseId(3, 4), "bob", "it hangs", NOW.minusSeconds(60));
+        assertThat(facts(HELD.toBuilder()
+                        .revoked(earlier)
+                        .attributes(Map.of("address", "db1"))
+                        .build()))
+                .containsExactly(
+                        "Key: a\"b",
+                        "State: held",
+                        "Holder: ann",
+                        "Since: 2026-01-02T03:03:56Z (9 s ago)",
+                        "Time left: 6 s",
+                        "Lease before: revoked by bob, 2026-01-02T03:03:05Z (1 min ago): it hangs",
+                        "Ttl: 15 s",
+                        "Fencing token: 1-7",
+                        "Lease id: 00000000000000010000000000000002",
+                        "address: db1");
+    }
+
+    @Test
+    void aMinimumHoldShowsTheTokenOfItsJobToPeopleAndItsOwnInJson() {
+        LeaseRecord hold = HELD.toBuilder()
+                .beat(0)
+                .attributes(Map.of(LeaseSpec.MINIMUM_HOLD, ""))
+                .build();
+        assertThat(facts(hold)).contains("State: minimum-hold").endsWith("Time left: 6 s", "Fencing token: 1-6");
+        assertThat(view(hold).fields()).containsEntry("token", "00000000000000000001-00000000000000000007");
     }
 }

@@ -243,6 +243,7 @@ class UiCommandTest {
             patiently().until(() -> row("exports/~permits").getText().contains("2 of 2 held, 1 waiting"));
             patiently().until(() -> row("catalogue/~readwrite").getText().contains("1 reader"));
             assertThat(text("rows")).doesNotContain("permit-", "queue-", "NaN", "undefined");
+            assertThat(text("updated")).containsPattern("\\d+ keys in \\d+ rows");
             browser.executeScript("document.getElementById('keys').scrollIntoView()");
             picture("recipes");
             assertThat(answer("GET /leases?find=exports HTTP/1.1\r\nHost: localhost\r\n"))
@@ -263,13 +264,16 @@ class UiCommandTest {
     void theTextsOfStrangersAreShownAsText() throws Exception {
         String markup = "<img src=x onerror=alert(1)><script>alert(2)</script>\"'&amp;";
         String reversed = "a\u202Egpj.exe";
-        String large = "k".repeat(512);
+        String large = "k".repeat(507) + "/4711";
         try (Lease first = ann.acquire(spec(markup), PATIENCE);
                 Lease second = ann.acquire(spec(reversed), PATIENCE);
                 Lease third = ann.acquire(spec(large), PATIENCE)) {
             patiently().until(() -> row(markup).getText().contains("held"));
             assertThat(row("aU+202Egpj.exe").getText()).contains("held");
-            assertThat(row(large).getSize().getHeight()).isLessThan(100);
+            assertThat(row("k".repeat(30) + "…" + "k".repeat(40) + "/4711")
+                            .getSize()
+                            .getHeight())
+                    .isLessThan(100);
             assertThat(browser.findElements(By.cssSelector("#rows img, #rows script")))
                     .isEmpty();
             type("find", "ONERROR=");
@@ -280,6 +284,14 @@ class UiCommandTest {
             assertThat(text("lease-key")).isEqualTo(markup);
             browser.findElement(By.id("lease")).sendKeys(Keys.ESCAPE);
         }
+    }
+
+    @Test
+    void theTimeLineBeginsWhenTheCommandBeganToWatch() {
+        patiently().until(() -> text("watched").contains("Watching since"));
+        assertThat(browser.executeScript(
+                        "return [...document.querySelectorAll('.unseen')].some(gap => gap.style.left === '0%')"))
+                .isEqualTo(false);
     }
 
     @Test
