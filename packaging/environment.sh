@@ -1,10 +1,16 @@
 # shellcheck shell=sh
 # What both launchers do to the environment before they start the JVM. The class JobEnvironment undoes it for the job.
 
-# prepare_environment COMMAND: the first argument of leasehold
+# prepare_environment COMMAND: the first argument of leasehold. It also sets job_options, which are for the JVM.
+# shellcheck disable=SC2034 # the launchers read job_options
 prepare_environment() {
+  job_options=
   case $1 in
   exec | elect | gate)
+    # If /tmp is full, the JVM would warn of its file of counters, in the midst of the job's output.
+    job_options=-XX:-UsePerfData
+    # For the class OrphanReaper.
+    [ $$ != 1 ] || job_options="$job_options --add-opens=java.base/java.lang=ALL-UNNAMED"
     save_environment || return 0
     save_descriptors
     # They are meant for the job.

@@ -206,14 +206,8 @@ abstract class ChildProcess implements AutoCloseable {
                 throws IOException, InterruptedException {
             this.graceAfterLoss = graceAfterLoss;
             this.key = environment.getOrDefault(KEY, "");
-            Path directory = Files.createTempDirectory("leasehold-");
-            this.fifo = directory.resolve("go");
-            try {
-                this.guard = new Guard(fifo);
-            } catch (UncheckedIOException e) {
-                Files.delete(directory);
-                throw e;
-            }
+            this.guard = TemporaryFiles.inFirstUsable(TemporaryFiles.directories(), Guard::below);
+            this.fifo = guard.fifo;
             try {
                 // for reading too: a channel that only writes would wait for a reader, which may have died
                 this.go = FileChannel.open(fifo, READ, WRITE);
@@ -344,16 +338,29 @@ abstract class ChildProcess implements AutoCloseable {
         private static final int MAX_UNANSWERED = 3;
 
         private final Process process;
+        private final Path fifo;
         private int unanswered;
+
+        /** Starts the first guard, with its fifo in a new directory. */
+        static Guard below(Path parent) throws IOException {
+            Path directory = Files.createTempDirectory(parent, "leasehold-");
+            try {
+                return new Guard(directory.resolve("go"));
+            } catch (UncheckedIOException e) {
+                Files.delete(directory);
+                throw e.getCause();
+            }
+        }
 
         /** Starts a guard. It creates the fifo if there is none, and in the end it deletes the directory of the fifo. */
         Guard(Path fifo) {
+            this.fifo = fifo;
             List<String> line = new ArrayList<>(List.of("setsid"));
             line.addAll(scriptLine(shell(), "session.sh", "guard", fifo.toString()));
             process = start(new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT));
             try {
                 if (process.getInputStream().readNBytes(READY.length()).length < READY.length()) {
-                    throw new IOException("the guard of COMMAND did not start");
+                    throw new IOException("the guard of COMMAND did not start, or could not create its fifo");
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -76,6 +77,16 @@ final class JobArguments {
                         + "' behind COMMAND is not passed to COMMAND; write our options first, and -- before COMMAND",
                 Map.of("warning", "OptionBehindCommand"));
         return args;
+    }
+
+    /** The words before COMMAND that look like options, without the values of ours. */
+    static List<String> optionsBeforeCommand(CommandSpec ours, List<String> args) {
+        return IntStream.range(0, startOfCommand(ours, args))
+                .takeWhile(i -> !args.get(i).equals(END))
+                .filter(i -> i == 0 || !takesValue(ours, args.get(i - 1)))
+                .mapToObj(args::get)
+                .filter(word -> word.startsWith("-"))
+                .toList();
     }
 
     /** The index of the second word that is no option; the end if there is none before a {@code --}. */

@@ -113,6 +113,8 @@ public final class Main {
             CommandLine one = command(named, console).setCommandName("leasehold " + named);
             List<String> rest = List.of(args).subList(1, args.length);
             if (WITH_JOB.contains(named)) {
+                FlockOptions.refuse(one, JobArguments.optionsBeforeCommand(one.getCommandSpec(), rest));
+                OrphanReaper.startIfInit(console);
                 if (!named.equals("gate")) {
                     JobArguments.warnOfForgottenKey(one.getCommandSpec(), rest, console);
                 }
@@ -120,7 +122,7 @@ public final class Main {
                 console.chooseFormat(rest);
             }
             return configure(one, console, out).execute(rest.toArray(String[]::new));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | CommandLine.ParameterException e) {
             return console.report(e);
         }
     }

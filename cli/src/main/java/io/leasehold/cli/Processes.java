@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What {@code /proc} tells of processes, see proc(5). On other systems, there seem to be none. */
@@ -56,20 +57,32 @@ final class Processes {
 
     /** A process can start another one and end between the listing and its read. So the session is only empty if a listing has no new process. */
     static List<Stat> inSession(long session) {
-        Set<String> seen = new HashSet<>();
+        Set<Long> seen = new HashSet<>();
         List<Stat> found = List.of();
         for (int before = -1, listings = 0;
                 found.isEmpty() && seen.size() > before && listings < MAX_LISTINGS;
                 listings++) {
             before = seen.size();
-            found = Stream.ofNullable(new File("/proc").list())
-                    .flatMap(Stream::of)
-                    .filter(name -> Character.isDigit(name.charAt(0)) && seen.add(name))
-                    .flatMap(name -> stat(Long.parseLong(name)).stream())
+            found = pids().filter(seen::add)
+                    .flatMap(pid -> stat(pid).stream())
                     .filter(process -> process.session() == session && process.isRunning())
                     .toList();
         }
         return found;
+    }
+
+    static Set<Long> zombiesOf(long parent) {
+        return pids().flatMap(pid -> stat(pid).stream())
+                .filter(process -> process.parent() == parent && !process.isRunning())
+                .map(Stat::pid)
+                .collect(Collectors.toSet());
+    }
+
+    private static Stream<Long> pids() {
+        return Stream.ofNullable(new File("/proc").list())
+                .flatMap(Stream::of)
+                .filter(name -> Character.isDigit(name.charAt(0)))
+                .map(Long::valueOf);
     }
 
     static boolean isStartedByCron() {

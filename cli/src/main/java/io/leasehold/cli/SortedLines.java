@@ -37,16 +37,18 @@ final class SortedLines implements Closeable {
     /** What an entry of the map needs besides its characters. */
     private static final int ENTRY_CHARS = 128;
 
-    private final Path directory;
+    /** Null until the first spill, unless the caller has chosen it. */
+    private @Nullable Path directory;
+
     private final int runChars;
     private final TreeMap<String, String> lines = new TreeMap<>();
     private final List<Run> runs = new ArrayList<>();
     private long chars;
     private @Nullable FileChannel file;
 
-    /** Uses the JVM's directory for temporary files. */
+    /** Uses a directory of {@link TemporaryFiles}. */
     SortedLines() {
-        this(Path.of(System.getProperty("java.io.tmpdir")));
+        this.runChars = RUN_CHARS;
     }
 
     SortedLines(Path directory) {
@@ -70,7 +72,9 @@ final class SortedLines implements Closeable {
         try {
             if (file == null) {
                 file = FileChannel.open(
-                        Files.createTempFile(directory, "leasehold-", ".tmp"),
+                        directory == null
+                                ? TemporaryFiles.inFirstUsable(TemporaryFiles.directories(), this::newFile)
+                                : newFile(directory),
                         StandardOpenOption.READ,
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
@@ -87,6 +91,11 @@ final class SortedLines implements Closeable {
         }
         lines.clear();
         chars = 0;
+    }
+
+    private Path newFile(Path parent) throws IOException {
+        directory = parent;
+        return Files.createTempFile(parent, "leasehold-", ".tmp");
     }
 
     private static void write(String text, DataOutputStream out) throws IOException {

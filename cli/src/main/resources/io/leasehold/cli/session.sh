@@ -101,7 +101,7 @@ guard)
   trap '' PIPE # so that an answer to a leasehold process that is gone does not end the guard
   # The guard that this one replaces may have deleted the directory.
   [ -d "$directory" ] || mkdir -m 700 "$directory" || exit 73
-  [ -p "$2" ] || mkfifo -m 600 "$2" || exit 73
+  [ -p "$2" ] || mkfifo -m 600 "$2" 2>/dev/null || exit 73
   echo ready
   guard
   stop

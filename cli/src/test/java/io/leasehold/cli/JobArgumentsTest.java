@@ -53,4 +53,31 @@ class JobArgumentsTest {
                 .isThrownBy(() -> separate(typed))
                 .withMessageContaining("write -- before COMMAND");
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "exec -n k job, --wait 0",
+        "exec -xn k -- job, --wait 0",
+        "exec --ttl 5s --nonblock k job, --wait 0",
+        "exec -w 10 k -- job, --wait 10s",
+        "exec -w10 k job, --wait 10s",
+        "exec --timeout=10 k job, --wait 10s",
+        "exec k -c job, -- sh -c",
+        "exec -s k job, --shared",
+        "elect -n k job, --wait 0 with",
+        "gate file -c job, -- sh -c"
+    })
+    void anOptionOfFlockIsAnsweredWithOursInOneLine(String typed, String ours) {
+        Invocation result = Invocation.of(typed.split(" ", -1));
+        assertThat(result.exitCode()).isEqualTo(64);
+        assertThat(result.err()).hasLineCount(1).contains("is an option of flock", ours);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"k sh -c job", "k -- job -n", "-- -n job"})
+    void theJobMayHaveOptionsOfFlock(String typed) {
+        CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommands.ExecCommand());
+        assertThat(JobArguments.optionsBeforeCommand(exec, List.of(typed.split(" "))))
+                .isEmpty();
+    }
 }

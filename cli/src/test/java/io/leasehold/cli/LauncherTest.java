@@ -2,6 +2,7 @@ package io.leasehold.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.leasehold.servers.FailureLogs;
 import java.io.File;
@@ -193,5 +194,54 @@ class LauncherTest {
                         leasehold raft start 2>&1 | grep -c +ExitOnOutOfMemoryError
                         leasehold raft status 2>&1 | grep -c +ExitOnOutOfMemoryError
                         """)).isEqualTo("1\n0\n");
+    }
+
+    @Test
+    void theJobRunsWithTheFirstTemporaryDirectoryThatWorks() throws Exception {
+        assertThat(bash("""
+                        mkdir mine
+                        TMPDIR=mine LEASEHOLD_JAVA_OPTS=-Djava.io.tmpdir=/proc leasehold exec k -- sh -c 'ls mine/*'
+                        """)).isEqualTo("go\n");
+    }
+
+    /** Runs the script as PID 1, with mounts of its own. */
+    private String inContainer(String script) throws Exception {
+        String unshare =
+                "unshare $([ $UID = 0 ] || echo --map-root-user) --mount --pid --fork --kill-child --mount-proc ";
+        assumeThat(bash(unshare + "true"))
+                .as("why this host allows no namespaces")
+                .isEmpty();
+        Files.writeString(directory.resolve("init"), script);
+        return bash(unshare + "bash -e init; echo exit $?");
+    }
+
+    @Test
+    void aReadOnlyRootNeedsOnlySharedMemory() throws Exception {
+        assertThat(inContainer("""
+                        read_only() { mount --rbind "$1" "$1"; mount -o remount,bind,ro "$1"; }
+                        read_only /tmp
+                        read_only "$HOME"
+                        leasehold exec --provider local:x k -- echo ran
+                        read_only /dev/shm
+                        leasehold exec --provider local:x k -- echo ran
+                        """)).isEqualTo("""
+                        ran
+                        leasehold: cannot create a temporary file in /tmp (Read-only file system), /dev/shm (Read-only file system); \
+                        set TMPDIR to a writable directory
+                        exit 70
+                        """);
+    }
+
+    @Test
+    void asPid1ItReapsOrphansForwardsSignalsAndKeepsTheExitCode() throws Exception {
+        assertThat(inContainer("""
+                        mkdir full; mount -t tmpfs -o nr_inodes=2 none full # room for a directory, but not for the fifo
+                        TMPDIR=full exec leasehold exec --at-most-for 1m k -- bash -c '
+                          orphan=$(sleep 0.1 & echo $!)
+                          while [ -e "/proc/$orphan" ]; do sleep 0.05; done
+                          trap "exit 7" TERM
+                          kill 1
+                          while :; do :; done'
+                        """)).isEqualTo("exit 7\n");
     }
 }
