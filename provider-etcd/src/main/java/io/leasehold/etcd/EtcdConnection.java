@@ -49,9 +49,6 @@ final class EtcdConnection implements AutoCloseable {
     /** A bad certificate or host name does not pass, but another member may not have it. */
     private static final Duration SEARCH_AFTER_BAD_SETUP = Duration.ofSeconds(2);
 
-    /** gRPC ends its threads one second after the last channel. */
-    private static final Duration LAST_THREAD = Duration.ofSeconds(3);
-
     /** What the calls of a request are sent with. */
     private static final Context.Key<UnaryOperator<CallOptions>> OPTIONS =
             Context.keyWithDefault("leasehold-options", within(LONGEST_CALL));
@@ -314,25 +311,7 @@ final class EtcdConnection implements AutoCloseable {
         isClosed = true;
         if (members != null) {
             members.close();
-            if (ContainerThreads.mayOutliveUs()) {
-                awaitThreads();
-            }
-        }
-    }
-
-    /** A server that drops our classes earlier makes the end of gRPC's threads fail, and they would keep the classes in memory. */
-    private void awaitThreads() {
-        long start = clock.nanoTime();
-        ClassLoader loader = EtcdConnection.class.getClassLoader();
-        try {
-            for (Thread thread : Thread.getAllStackTraces().keySet()) {
-                long left = LAST_THREAD.toNanos() - (clock.nanoTime() - start);
-                if (thread.getName().startsWith("grpc-") && loader.equals(thread.getContextClassLoader()) && left > 0) {
-                    TimeUnit.NANOSECONDS.timedJoin(thread, left);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            ContainerThreads.awaitEnd("grpc-");
         }
     }
 }

@@ -10,10 +10,14 @@ import io.leasehold.Tls;
 import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.ContainerThreads;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.netty.util.concurrent.FastThreadLocal;
+import io.netty.util.internal.InternalThreadLocalMap;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Leases of a group of members that needs no other server: {@code raft://host1:9701,host2:9701,host3:9701}. */
 public final class RaftProviderFactory extends RecordStoreFactory {
@@ -79,7 +83,13 @@ public final class RaftProviderFactory extends RecordStoreFactory {
             group.close();
             throw e;
         }
-        return storeOf(group, settings.get(SMALLEST_TTL), () -> {});
+        return storeOf(group, settings.get(SMALLEST_TTL), () -> ContainerThreads.awaitEnd("grpc-"));
+    }
+
+    @Override
+    protected WriteLeaseProvider around(Supplier<WriteLeaseProvider> opening) {
+        return ContainerThreads.clean(
+                opening, () -> InternalThreadLocalMap.getIfSet() != null, FastThreadLocal::removeAll);
     }
 
     /**

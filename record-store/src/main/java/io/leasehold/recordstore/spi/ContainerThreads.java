@@ -1,14 +1,18 @@
 package io.leasehold.recordstore.spi;
 
 import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClock;
 import io.leasehold.Watch;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -19,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * outlives the application, and its thread locals would keep all classes of the application in memory after a redeployment.
  */
 public final class ContainerThreads {
+
+    /** gRPC ends its threads a second after its last channel. */
+    private static final Duration MAX_WAIT_FOR_THREADS = Duration.ofSeconds(3);
 
     private ContainerThreads() {}
 
@@ -98,6 +105,31 @@ public final class ContainerThreads {
     private static void removeUnless(boolean wereThere, Runnable removal) {
         if (!wereThere) {
             removal.run();
+        }
+    }
+
+    /**
+     * Blocks for up to three seconds, until the threads of a closed driver have ended. If a server drops our classes earlier, such threads fail to end,
+     * and keep the classes in memory. In a plain JVM it returns at once.
+     *
+     * @param prefix begins the names of the threads
+     */
+    public static void awaitEnd(String prefix) {
+        if (!mayOutliveUs()) {
+            return;
+        }
+        Deadline deadline = new Deadline(MAX_WAIT_FOR_THREADS, LeaseClock.system());
+        ClassLoader loader = ContainerThreads.class.getClassLoader();
+        try {
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread.getName().startsWith(prefix)
+                        && loader.equals(thread.getContextClassLoader())
+                        && !deadline.isOver()) {
+                    TimeUnit.NANOSECONDS.timedJoin(thread, deadline.left().toNanos());
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 }
