@@ -28,8 +28,11 @@ final class Embedded {
                 } else {
                     System.out.println("reads " + journal.entries().size() + " entries");
                 }
-            } catch (Exception e) { // another process writes now, or none has created the database yet
+            } catch (Exception e) { // another process writes now, or the engine has failed
                 System.out.println("tries again: " + e.getMessage());
+                if (writer.isWriter()) {
+                    writer.resign(); // the next promotion opens the engine again
+                }
             }
             Thread.sleep(1_000);
         }

@@ -57,7 +57,11 @@ final class SqliteJournal implements Journal {
             database.commit();
             return last;
         } catch (Exception e) {
-            database.rollback(); // or this connection would keep the write lock
+            try {
+                database.rollback(); // or this connection would keep the write lock
+            } catch (SQLException rolledBack) { // by SQLite itself, as on a full disk
+                database.close(); // or each further statement would commit by itself, apart from the gate
+            }
             throw e;
         }
     }

@@ -11,6 +11,10 @@ import io.leasehold.StaleTokenException;
 import io.leasehold.examples.support.Child;
 import io.leasehold.examples.support.Children;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -39,6 +43,23 @@ class EmbeddedTest {
         first.pauseAnywhere();
         second.awaitLine("writes entry");
         assertThat(first.awaitExit()).isEqualTo(137);
+    }
+
+    @Test
+    void afterSqliteHasRolledBackByItselfNoFailedWriteIsStored() throws Exception {
+        Fence fence = new Fence("journal", new FencingToken(1, 1), new LeaseId(1, 1));
+        Journal journal = Journal.of("SQLite", directory);
+        journal.onPromoted(fence);
+        try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("journal.db"));
+                Statement sql = other.createStatement()) {
+            sql.execute("CREATE TRIGGER disk BEFORE INSERT ON journal WHEN NEW.entry = 'large'"
+                    + " BEGIN SELECT RAISE(ROLLBACK, 'the disk is full'); END");
+        }
+
+        assertThatThrownBy(() -> journal.append(fence, "large")).hasMessageContaining("the disk is full");
+        assertThatThrownBy(() -> journal.append(fence, "small")).isInstanceOf(SQLException.class);
+        journal.onDemoted(fence.token(), LossReason.RESIGNED);
+        assertThat(journal.entries()).isEmpty();
     }
 
     @Test
