@@ -48,6 +48,9 @@ final class Engine implements LeaseClient, StoreAddress.Known {
     /** How long {@link #close} tries to free every key. */
     private static final Duration LONGEST_CLOSE = Duration.ofSeconds(5);
 
+    /** An application may close many standbys one after the other. If the outage has just ended, this is still time for an answer. */
+    private static final Duration MAX_WITHDRAWAL_IN_OUTAGE = Duration.ofMillis(500);
+
     private final ProviderConnection provider;
     private final ClientThreads threads;
     private final ValidityClock clock;
@@ -179,6 +182,9 @@ final class Engine implements LeaseClient, StoreAddress.Known {
                 .thenCompose(left -> caller.result.handle((lease, error) -> Stream.ofNullable(lease)))
                 .thenCompose(late -> onRequestThreads(late.map(lease -> () -> releaser.giveBack(lease))))
                 .thenCompose(done -> onRequestThreads(releaser.retries(caller.spec.key()::equals)));
+        if (provider.isSilent()) {
+            threads.scheduler.schedule(() -> withdrawn.complete(null), MAX_WITHDRAWAL_IN_OUTAGE);
+        }
         return CompletableFuture.anyOf(withdrawn, closed);
     }
 

@@ -207,13 +207,13 @@ public final class LeaderElection implements AutoCloseable {
      * takes, except that an interrupt ends the waiting (and stays set), and that a call from inside the listener does not wait.
      *
      * <p>A candidate that does not lead waits until its place in the queue is gone, so the process may exit next. If the store does not answer, that takes
-     * five seconds or one ttl, whichever is shorter.
+     * five seconds at most.
      *
      * <p>It also stops waiting for a listener that cannot return: one that is inside {@code System.exit}, or that waits for a lock of the thread which closes.
      * The key is then left to expire, also if you close the client next.
      */
     @Override
     public void close() {
-        candidate.close(List::of);
+        candidate.close(List::of, () -> false);
     }
 }

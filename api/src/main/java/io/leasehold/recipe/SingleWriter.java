@@ -42,7 +42,10 @@ public final class SingleWriter implements AutoCloseable {
     private final RunningWrites writes = new RunningWrites();
     private final LeaderElection election;
     private volatile boolean hasWritten;
-    private volatile boolean isAwaitingWrites;
+
+    // the two waits of the election's thread for the writes; each is done unless that thread is in it
+    private volatile CompletableFuture<Object> waitBeforeListener = CompletableFuture.completedFuture(true);
+    private volatile CompletableFuture<Void> waitAfterListener = CompletableFuture.completedFuture(null);
 
     private SingleWriter(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {
         this.election = new LeaderElection(client, spec, guard, new Promotion(client, spec.ttl(), listener));
@@ -200,11 +203,11 @@ public final class SingleWriter implements AutoCloseable {
             throw new IllegalStateException(
                     "the single writer of '" + election.key() + "' cannot be closed inside a write of its own");
         }
-        election.candidate.close(this::awaitedWrites);
+        election.candidate.close(this::awaitedWrites, () -> waitBeforeListener.complete(true));
     }
 
     private Collection<Thread> awaitedWrites() {
-        return isAwaitingWrites ? writes.threads() : List.of();
+        return waitBeforeListener.isDone() && waitAfterListener.isDone() ? List.of() : writes.threads();
     }
 
     private final class Promotion implements LeaderElection.Listener {
@@ -237,8 +240,9 @@ public final class SingleWriter implements AutoCloseable {
         private void letWritesEnd(Lease lease) {
             CompletableFuture<Void> drained = writes.drain();
             CompletableFuture<Void> limit = Waits.timer(client, ttl);
-            awaitWrites(CompletableFuture.anyOf(
-                    drained, lease.ended().toCompletableFuture(), limit.exceptionally(clientClosed -> null)));
+            waitBeforeListener = CompletableFuture.anyOf(
+                    drained, lease.ended().toCompletableFuture(), limit.exceptionally(clientClosed -> null));
+            waitBeforeListener.join();
             limit.cancel(false);
         }
 
@@ -248,16 +252,8 @@ public final class SingleWriter implements AutoCloseable {
             try {
                 listener.onDemoted(token, reason);
             } finally {
-                awaitWrites(writes.drain());
-            }
-        }
-
-        private void awaitWrites(CompletableFuture<?> end) {
-            isAwaitingWrites = true;
-            try {
-                end.join();
-            } finally {
-                isAwaitingWrites = false;
+                waitAfterListener = writes.drain();
+                waitAfterListener.join();
             }
         }
     }

@@ -94,8 +94,12 @@ public final class Watchdog implements WorkGuard {
      * }
      * }</pre>
      *
+     * <p>A lease does not tell its ttl. So the default grace period is a quarter of the most that has been left of it since this call, and only
+     * {@link #requireGuardable} can tell that a grace period is too long. If you guard a lease late, or shorten it with {@link Lease#holdAtMostFor}, use
+     * {@link #withGrace}.
+     *
      * @param stop tells the work to stop. It runs at most once, on a thread of its own, and may block or close the guard. Closing the guard does not wait for it
-     * @throws io.leasehold.LeaseLostException if the lease is over, or less than the grace period is left of it; nothing is armed
+     * @throws io.leasehold.LeaseLostException if the lease is over, or less is left of it than {@link #withGrace} has named; nothing is armed
      * @throws IllegalStateException if the kernel gives this process no further timer
      */
     @Override

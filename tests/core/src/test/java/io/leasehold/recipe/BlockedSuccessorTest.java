@@ -4,6 +4,7 @@ import static io.leasehold.recipe.RecipeBench.SPEC;
 import static io.leasehold.recipe.RecipeBench.TTL;
 import static io.leasehold.recipe.RecipeBench.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
@@ -104,10 +105,14 @@ class BlockedSuccessorTest {
     }
 
     @Test
-    void anIdleWriterAndALaterLongWriteDoNotWarn() {
+    void anIdleWriterTwoErrorsAndALaterLongWriteDoNotWarn() {
         SingleWriter writer = promotedWith(() -> {});
         eventually(() -> assertThat(writer.isWriter()).isTrue());
-        bench.clock.advance(TTL.multipliedBy(2));
+        for (int i = 0; i < 2; i++) {
+            bench.clock.advance(TTL.multipliedBy(2));
+            assertThatThrownBy(() -> writer.write(fence -> Integer.parseInt("no order")))
+                    .isInstanceOf(NumberFormatException.class);
+        }
         writer.write(Fence::token);
         new Thread(() -> writer.write(fence -> block())).start();
         isBlocked.join();

@@ -3,13 +3,17 @@ package io.leasehold.recipe;
 import static io.leasehold.recipe.RecipeBench.SPEC;
 import static io.leasehold.recipe.RecipeBench.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.AsyncAcquire;
 import io.leasehold.move.StoreMove;
 import io.leasehold.testing.FlakyProvider;
 import io.leasehold.testing.FlakyProvider.Verb;
+import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;
 import java.util.Optional;
@@ -107,6 +111,32 @@ class ClosedStandbyTest {
         assertThat(leader.admin().list("", Duration.ofSeconds(10)))
                 .isNotEmpty()
                 .allMatch(record -> !record.namesLease() && record.queue().isEmpty());
+    }
+
+    @Test
+    void inAKnownOutageTheWaitIsShort() throws Exception {
+        ManualClock clock = new ManualClock();
+        CountDownLatch sent = new CountDownLatch(1);
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        try (LeaseClient client =
+                LeaseClient.builder().provider(network).clock(clock).open()) {
+            network.before(Verb.ACQUIRE, () -> {
+                sent.countDown();
+                answer.join();
+            });
+            CompletableFuture<Lease> call = client.acquireAsync(SPEC, Duration.ofHours(1));
+            sent.await();
+            network.next(Verb.INSPECT, FlakyProvider.Fault.REFUSE);
+            Throwable outage = catchThrowable(() -> client.inspect("other"));
+            call.cancel(false);
+            CompletableFuture<?> withdrawn = AsyncAcquire.withdrawn(call);
+            clock.advance(Duration.ofMillis(500));
+            boolean hasGivenUp = withdrawn.isDone();
+            answer.complete(true);
+
+            assertThat(outage).isInstanceOf(LeaseUnavailableException.class);
+            assertThat(hasGivenUp).isTrue();
+        }
     }
 
     @Test

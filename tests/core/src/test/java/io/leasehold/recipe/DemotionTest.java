@@ -116,6 +116,23 @@ class DemotionTest {
     }
 
     @Test
+    void theListenerIsCalledAlthoughAWriteWaitsForTheThreadThatCloses() {
+        SingleWriter writer = SingleWriter.open(client, SPEC, listener);
+        eventually(() -> assertThat(writer.isWriter()).isTrue());
+        synchronized (this) {
+            new Thread(() -> writer.write(fence -> steps.add("writing") && needThisMonitor())).start();
+            eventually(() -> assertThat(steps).contains("writing"));
+            writer.close();
+            assertThat(steps).containsExactly("promoted", "writing", "demoted RESIGNED");
+            assertThat(bench.isFree()).isFalse();
+        }
+    }
+
+    private synchronized boolean needThisMonitor() {
+        return steps.add("written");
+    }
+
+    @Test
     void aGuardEnclosesTheCallbacksOfAnElectionAndStopsOnlyItsOwnLeadership() {
         try (LeaderElection election = LeaderElection.startGuarded(
                 client, SPEC, guard, lease -> steps.add("started"), lease -> steps.add("stopped"))) {

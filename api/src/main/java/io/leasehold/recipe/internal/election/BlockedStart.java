@@ -14,6 +14,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,9 +30,13 @@ public final class BlockedStart {
     /** Successors that fail take turns, so the paused process need not be the last holder. */
     private static final int MAX_HOLDERS = 5;
 
+    /** Fewer may be errors of the application that have nothing to do with each other. */
+    private static final int MIN_FAILURES = 3;
+
     private final LeaseClient client;
     private final Duration ttl;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final AtomicInteger failures = new AtomicInteger();
 
     /** The last record of each holder, the newest first. */
     @GuardedBy("this")
@@ -67,11 +72,12 @@ public final class BlockedStart {
         try {
             T result = step.run();
             failing = null;
+            failures.set(0);
             hasWarned.set(false);
             return result;
         } catch (Exception e) {
             failing = patience;
-            if (patience.isOver()) {
+            if (failures.incrementAndGet() >= MIN_FAILURES && patience.isOver()) {
                 warn(lease, name + " has kept failing");
             }
             throw e;

@@ -32,6 +32,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -374,8 +375,9 @@ public final class Candidate {
      * Ends the election, and waits for its thread.
      *
      * @param awaited gives the threads that the listener is waiting for, if it is
+     * @param skipWait is called if those can never return. True if the listener now goes on without them
      */
-    public void close(Supplier<Collection<Thread>> awaited) {
+    public void close(Supplier<Collection<Thread>> awaited, BooleanSupplier skipWait) {
         closed.complete(null);
         giveUp(Optional.empty());
         watch.close();
@@ -383,11 +385,13 @@ public final class Candidate {
             return;
         }
         try {
-            if (CallbackWait.await(finished, () -> callers(awaited.get()))) {
-                thread.join();
-            } else {
-                Optional.ofNullable(leadership).ifPresent(current -> Abandonable.abandon(current.lease));
+            while (!CallbackWait.await(finished, () -> callers(awaited.get()))) {
+                if (!skipWait.getAsBoolean()) {
+                    Optional.ofNullable(leadership).ifPresent(current -> Abandonable.abandon(current.lease));
+                    return;
+                }
             }
+            thread.join();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
