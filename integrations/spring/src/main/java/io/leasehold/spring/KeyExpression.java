@@ -20,6 +20,7 @@ import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.util.ClassUtils;
 
 /** The key of a {@link Leased} method. To Spring, an unknown variable is null and null is no text, which would give all callers the same key. */
 final class KeyExpression {
@@ -31,12 +32,14 @@ final class KeyExpression {
     private final BeanFactory beans;
     private final String text;
     private final List<Expression> parts;
+    private final KeyText values;
 
     /** Throws if the text cannot give a key. */
     KeyExpression(String text, Method method, BeanFactory beans) {
         this.method = method;
         this.beans = beans;
         this.text = text;
+        this.values = new KeyText("the key \"" + text + "\" of " + ClassUtils.getQualifiedMethodName(method));
         Expression whole = new SpelExpressionParser().parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
         this.parts = whole instanceof CompositeStringExpression composite
                 ? List.of(composite.getExpressions())
@@ -100,7 +103,7 @@ final class KeyExpression {
         context.setBeanResolver(new BeanFactoryResolver(beans));
         StringBuilder key = new StringBuilder();
         for (Expression part : parts) {
-            String value = part.getValue(context, String.class);
+            String value = values.of(part.getValue(context)).orElse(null);
             if (value == null) {
                 throw new IllegalArgumentException(
                         "@Leased of " + method + " has no key: " + part.getExpressionString() + " is null");
