@@ -48,7 +48,7 @@ import org.springframework.util.ClassUtils;
  * }
  * }</pre>
  *
- * <p>The lease is acquired before the method's transaction begins, and released after that and the caller's have ended.
+ * <p>The lease is acquired after the call's authorization and validation and before the method's transaction begins, and released after that and the caller's have ended.
  * For that, for the scheduled runs of cron jobs and for work on other threads, this also adds itself to transaction
  * managers, schedulers and executors.
  *
@@ -151,7 +151,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String beanName) {
-        ExecutorLeases.decorate(bean);
+        ExecutorLeases.decorate(bean, beanName);
         if (LeaseScope.HAS_TRANSACTIONS) {
             OpenTransactions.watch(bean);
         }
