@@ -21,6 +21,7 @@
     <!-- The endpoint's parameters are found by their names. -->
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <r2dbc-postgresql.version>1.0.7.RELEASE</r2dbc-postgresql.version>
     <javadoc.doclint>all</javadoc.doclint>
     <license.directory>${project.basedir}/../..</license.directory>
   </properties>
@@ -236,6 +237,30 @@
       <artifactId>jedis</artifactId>
       <version>${jedis.version}</version>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-r2dbc</artifactId>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.reactivestreams</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>r2dbc-postgresql</artifactId>
+      <version>${r2dbc-postgresql.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.reactivestreams</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 

@@ -20,6 +20,9 @@
     <brings>org.springframework*</brings>
     <!-- For expressions that name parameters, as in Spring Boot applications. -->
     <maven.compiler.parameters>true</maven.compiler.parameters>
+    <spring-security.version>6.5.5</spring-security.version>
+    <hibernate-validator.version>8.0.3.Final</hibernate-validator.version>
+    <aspectj.version>1.9.24</aspectj.version>
     <javadoc.doclint>all</javadoc.doclint>
     <license.directory>${project.basedir}/../..</license.directory>
   </properties>
@@ -64,6 +67,34 @@
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-config</artifactId>
+      <version>${spring-security.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.springframework</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.micrometer</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.validator</groupId>
+      <artifactId>hibernate-validator</artifactId>
+      <version>${hibernate-validator.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.aspectj</groupId>
+      <artifactId>aspectjweaver</artifactId>
+      <version>${aspectj.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The lease that the calling thread works under. A {@link Leased} method enters it, and it follows work into executors that are Spring beans. For other
- * threads there is {@link #propagate(Runnable)}.
+ * threads there is {@link #propagate(Runnable)}. Reactive code and coroutines change their thread, so they take a parameter of type {@link Lease} or
+ * {@link Fence} instead.
  */
 public final class CurrentLease {
 
@@ -32,7 +33,9 @@ public final class CurrentLease {
      */
     public static Fence fence() {
         return find().map(Lease::fence)
-                .orElseThrow(() -> new IllegalStateException("this thread runs no @Leased method"));
+                .orElseThrow(
+                        () -> new IllegalStateException(
+                                "this thread runs no @Leased method; in reactive code or a coroutine, give that method a Fence parameter"));
     }
 
     /**

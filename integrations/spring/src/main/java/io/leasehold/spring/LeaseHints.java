@@ -11,6 +11,7 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
@@ -54,6 +55,8 @@ final class LeaseHints implements RuntimeHintsRegistrar, ReflectiveProcessor {
                 ConcurrentTaskExecutor.class)) {
             reflection.registerType(executor, type -> type.withField("taskDecorator"));
         }
+        reflection.registerType(TaskExecutorAdapter.class, type -> type.withField("concurrentExecutor"));
+        reflection.registerType(ReflectiveMethodInvocation.class, type -> type.withField(AdviceChain.FIELD));
         reflection.registerTypeIfPresent(
                 loader,
                 "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",

@@ -28,9 +28,16 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <p><b>The lease</b> lasts until the method has returned and the caller's transaction has ended. If it returns a
  * {@link java.util.concurrent.CompletionStage}, the lease lasts until that is complete. A {@code Mono}, a {@code Flux} and a Kotlin {@code suspend}
- * function hold it from each subscription until they end or are cancelled. Their subscribers do not work under it. {@link CurrentLease} gives it to the code that runs under it. Parameters of type
+ * function hold it from each subscription until they and the subscriber's reactive transaction have ended.
+ * Their subscribers do not work under it. {@link CurrentLease} gives it to blocking code that runs under it. Parameters of type
  * {@link io.leasehold.Lease} and {@link io.leasehold.Fence} are filled in, whatever the caller passes. A call on a thread that works
  * under a lease of the same key needs no other one.
+ *
+ * <p><b>Other annotations.</b> A call that Spring Security denies, or whose arguments are invalid, takes no key. Transactions, retries and caching run
+ * inside the lease.
+ *
+ * <p><b>If the thread is interrupted</b> while it asks for the key, the method does not run. The call throws {@link InterruptedException} if the method
+ * may throw that. Otherwise it throws {@link IllegalStateException}, and the thread stays interrupted.
  *
  * <p>An application does not start if a method is private, static, final or {@code @Async}, or if a value is wrong.
  */
@@ -42,7 +49,7 @@ public @interface Leased {
 
     /**
      * The key. {@code ${...}} is replaced by a property, and {@code #{...}} by the value of an expression that can use the method's
-     * parameters: {@code "order/#{#order.id}"}. A call fails if an expression gives null.
+     * parameters: {@code "order/#{#order.id}"}. A call fails if an expression gives null, or a value without a text of its own.
      *
      * @return 1 to 512 bytes when everything is replaced
      */

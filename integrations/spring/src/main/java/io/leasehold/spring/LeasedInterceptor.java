@@ -8,9 +8,14 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.KotlinDetector;
+import org.springframework.util.ReflectionUtils;
 
 /** Runs a method under the lease that its {@link Admission} acquires, and releases that when nobody needs it any more. */
 final class LeasedInterceptor implements MethodInterceptor {
@@ -27,10 +32,33 @@ final class LeasedInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         LeasedMethod method = methods.apply(call);
-        String key = method.key().of(call.getArguments());
-        if (method.kind() != LeasedMethod.Kind.BLOCKING) {
-            return new ReactiveCall(call, method, key, admission, () -> calls.begin()::end).publisher();
+        Supplier<String> key = keyOf(call, method);
+        return AdviceChain.after(this, call).authorize(inside -> {
+            Optional<RuntimeException> violation = method.constrainsItsLease() ? Optional.empty() : inside.violation();
+            if (method.kind() != LeasedMethod.Kind.BLOCKING) {
+                return violation.isPresent()
+                        ? ReactiveCall.failure(method, violation.get())
+                        : new ReactiveCall(inside, method, key.get(), admission, () -> calls.begin()::end).publisher();
+            } else if (violation.isPresent()) {
+                throw violation.get();
+            }
+            return invokeBlocking(inside.invocation(), method, key.get());
+        });
+    }
+
+    /** Reads the arguments before other advice changes them. A failure waits, because a denial or a violation tells the caller more. */
+    private static Supplier<String> keyOf(MethodInvocation call, LeasedMethod method) {
+        try {
+            String key = method.key().of(call.getArguments());
+            return () -> key;
+        } catch (RuntimeException e) {
+            return () -> {
+                throw e;
+            };
         }
+    }
+
+    private @Nullable Object invokeBlocking(MethodInvocation call, LeasedMethod method, String key) throws Throwable {
         Optional<LeaseScope.Own> own = LeaseScope.own(method.scopeOf(key));
         if (own.isPresent() && own.get().tryRetain()) {
             try {
@@ -44,12 +72,28 @@ final class LeasedInterceptor implements MethodInterceptor {
         Optional<Lease> lease = Optional.empty();
         try {
             lease = admission.admit(method, key, method.firing());
+        } catch (InterruptedException e) {
+            if (passesInterruptedException(call)) {
+                throw e;
+            }
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(
+                    method.method().getName() + " did not run, because its thread was interrupted while it asked for '"
+                            + key + "'",
+                    e);
         } finally {
             if (lease.isEmpty()) {
                 running.end();
             }
         }
         return lease.isPresent() ? run(call, method, lease.get(), running) : method.nothing();
+    }
+
+    /** A proxy wraps a checked exception that the method does not declare, unless it extends a class of Kotlin. */
+    private static boolean passesInterruptedException(MethodInvocation call) {
+        return ReflectionUtils.declaresException(call.getMethod(), InterruptedException.class)
+                || (KotlinDetector.isKotlinType(call.getMethod().getDeclaringClass())
+                        && AopUtils.isCglibProxy(((ProxyMethodInvocation) call).getProxy()));
     }
 
     /** Calls back when all methods that run now have ended. */
@@ -67,7 +111,12 @@ final class LeasedInterceptor implements MethodInterceptor {
             }
             return proceed(call, method, lease, Optional.of(holding));
         } catch (Throwable e) {
-            throw lease.state() == LeaseState.LOST ? lost(lease, e) : e;
+            if (lease.state() != LeaseState.LOST) {
+                throw e;
+            } else if (e instanceof InterruptedException && !method.mayBeInterrupted()) {
+                Thread.currentThread().interrupt();
+            }
+            throw lost(lease, e);
         } finally {
             running.leaveMethod();
             holding.release();
@@ -116,7 +165,7 @@ final class LeasedInterceptor implements MethodInterceptor {
         private boolean over;
 
         synchronized void interrupt() {
-            if (!over) {
+            if (!over && !thread.isInterrupted()) { // the flag that somebody else has set must stay
                 interrupted = true;
                 thread.interrupt();
             }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.KotlinDetector;
@@ -22,6 +23,8 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotatedMethod;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
@@ -53,6 +56,7 @@ final class LeasedMethod {
     private final Leased.IfTaken ifTaken;
     private final boolean interrupt;
     private final boolean isShortLived;
+    private final boolean constrainsItsLease;
     private final long crons;
     private final boolean hasPeriod;
     private final boolean hasFixedRate;
@@ -86,6 +90,11 @@ final class LeasedMethod {
         this.ifTaken = leased.ifTaken();
         this.interrupt = leased.interrupt();
         this.isShortLived = leased.shortLived();
+        this.constrainsItsLease = Stream.of(new AnnotatedMethod(method).getMethodParameters())
+                .filter(parameter ->
+                        parameter.getParameterType() == Lease.class || parameter.getParameterType() == Fence.class)
+                .anyMatch(parameter -> MergedAnnotations.from(parameter.getParameterAnnotations())
+                        .isPresent("jakarta.validation.Constraint"));
         Set<Scheduled> schedules =
                 AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
         this.crons =
@@ -235,6 +244,11 @@ final class LeasedMethod {
 
     boolean isShortLived() {
         return isShortLived;
+    }
+
+    /** Whether a parameter that {@link #pass} fills in has a constraint such as {@code @NotNull}, so that no call is valid before. */
+    boolean constrainsItsLease() {
+        return constrainsItsLease;
     }
 
     boolean hasCron() {

@@ -6,26 +6,27 @@ import io.leasehold.LossReason;
 import io.leasehold.spring.LeaseScope.Own;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import org.springframework.aop.ProxyMethodInvocation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /** A call of a {@link Leased} method that does its work for each subscriber. Each subscription has a lease, and blocks no event loop for it. */
 final class ReactiveCall {
 
-    private final ProxyMethodInvocation call;
+    private final AdviceChain advice;
     private final LeasedMethod method;
     private final String key;
     private final Admission admission;
     private final Supplier<Runnable> onBegin;
 
     /** {@code onBegin} gives what is to run at the end of that subscription. */
-    ReactiveCall(
-            MethodInvocation call, LeasedMethod method, String key, Admission admission, Supplier<Runnable> onBegin) {
-        this.call = (ProxyMethodInvocation) call;
+    ReactiveCall(AdviceChain advice, LeasedMethod method, String key, Admission admission, Supplier<Runnable> onBegin) {
+        this.advice = advice;
         this.method = method;
         this.key = key;
         this.admission = admission;
@@ -43,10 +44,15 @@ final class ReactiveCall {
                     .or(() -> LeaseScope.own(scope))
                     .filter(Own::tryRetain)
                     .map(this::proceedNested)
-                    .orElseGet(() ->
-                            Flux.usingWhen(Mono.fromSupplier(Subscription::new), Subscription::run, Subscription::end));
+                    .orElseGet(() -> Flux.usingWhen(
+                            Mono.fromSupplier(() -> new Subscription(context)), Subscription::run, Subscription::end));
         });
         return method.kind() == LeasedMethod.Kind.MONO ? work.singleOrEmpty() : work;
+    }
+
+    /** What a call returns that fails before it asks for the key. */
+    static Object failure(LeasedMethod method, RuntimeException error) {
+        return method.kind() == LeasedMethod.Kind.MONO ? Mono.error(error) : Flux.error(error);
     }
 
     /** A method of the same key subscribes, and may end before this does. */
@@ -62,14 +68,14 @@ final class ReactiveCall {
     /** Calls the method and subscribes to its result. */
     @SuppressWarnings("unchecked") // values only pass through
     private Flux<Object> proceed(Own own) {
-        Flux<Object> work = Flux.defer(() -> (Publisher<Object>) invoke(own.lease()));
+        Flux<Object> work = Flux.defer(() -> (Publisher<Object>) invoke(own));
         return Flux.from(new WorkUnderLease(own, work))
                 .contextWrite(context -> context.put(new Held(method.scopeOf(key)), own));
     }
 
-    private Publisher<?> invoke(Lease lease) {
-        MethodInvocation again = call.invocableClone();
-        method.pass(lease, again.getArguments());
+    private Publisher<?> invoke(Own own) {
+        MethodInvocation again = advice.invocation(call -> keptByItsTransaction(call.proceed(), own));
+        method.pass(own.lease(), again.getArguments());
         try {
             return again.proceed() instanceof Publisher<?> result ? result : Flux.empty();
         } catch (Throwable e) {
@@ -77,14 +83,75 @@ final class ReactiveCall {
         }
     }
 
+    /** A cancellation ends the subscription at once, while the method's own transaction may still be committing. */
+    private static @Nullable Object keptByItsTransaction(@Nullable Object result, Own own) {
+        Consumer<ContextView> keep =
+                context -> own.holding().ifPresent(holding -> keep(transactionOf(context), holding));
+        if (result instanceof Mono<?> mono) {
+            return Mono.deferContextual(context -> {
+                keep.accept(context);
+                return mono;
+            });
+        } else if (result instanceof Flux<?> flux) {
+            return Flux.deferContextual(context -> {
+                keep.accept(context);
+                return flux;
+            });
+        }
+        return result;
+    }
+
+    /** A lambda would load the class of the transaction, which needs spring-tx. */
+    private static boolean keep(Optional<CallerTransaction> transaction, Holding holding) {
+        return transaction.isPresent() && transaction.get().keep(holding);
+    }
+
+    private static Optional<CallerTransaction> transactionOf(ContextView context) {
+        return LeaseScope.HAS_TRANSACTIONS ? CallerTransaction.join(context) : Optional.empty();
+    }
+
     /** Asks for the key as soon as it is made, so that its end also finds a grant that comes with a cancellation. */
     private final class Subscription {
-        private final Runnable onEnd = onBegin.get();
-        private final Admission.Asked asked = ask();
+        private final Optional<CallerTransaction> transaction;
 
-        /** Empty if the firing is skipped. */
-        private final CompletableFuture<Optional<Holding>> granted =
-                asked.lease().thenApply(lease -> Optional.ofNullable(lease).map(held -> new Holding(held, onEnd)));
+        /** Comes from the store or from the transaction. Empty if the firing is skipped, or the subscriber has left. */
+        private final CompletableFuture<Optional<Holding>> granted = new CompletableFuture<>();
+
+        private final Consumer<LeaseHeldByOtherException> onRefusal;
+        private final boolean isBorrowed;
+
+        Subscription(ContextView context) {
+            transaction = transactionOf(context);
+            if (transaction.isPresent()) {
+                transaction.get().idleLeases().lendTo(method.scopeOf(key), granted);
+            }
+            isBorrowed = granted.isDone();
+            onRefusal = isBorrowed ? refusal -> {} : askStore().onRefusal();
+        }
+
+        private Admission.Asked askStore() {
+            Runnable onEnd = onBegin.get();
+            Admission.Asked asked = ask();
+            CompletableFuture<?> unused = asked.lease().whenComplete((lease, error) -> answered(lease, error, onEnd));
+            CompletableFuture<?> unusedToo = granted.thenRun(() -> asked.lease().cancel(false));
+            return asked;
+        }
+
+        private void answered(@Nullable Lease lease, @Nullable Throwable error, Runnable onEnd) {
+            if (lease != null) {
+                Holding holding = new Holding(lease, onEnd);
+                if (!granted.complete(Optional.of(holding))) {
+                    CompletableFuture<Void> unused = holding.releaseAsync();
+                }
+                return;
+            }
+            onEnd.run();
+            if (error == null) {
+                granted.complete(Optional.empty());
+            } else {
+                granted.completeExceptionally(error);
+            }
+        }
 
         private Admission.Asked ask() {
             try {
@@ -116,7 +183,7 @@ final class ReactiveCall {
                     .flatMap(Mono::justOrEmpty)
                     .onErrorResume(
                             LeaseHeldByOtherException.class,
-                            refusal -> Mono.fromRunnable(() -> asked.onRefusal().accept(refusal)))
+                            refusal -> Mono.fromRunnable(() -> onRefusal.accept(refusal)))
                     .flatMapMany(holding -> {
                         Flux<Object> work = proceed(new Own(holding.lease(), Optional.of(holding)));
                         return method.mayBeInterrupted() ? work.takeUntilOther(loss(holding.lease())) : work;
@@ -131,15 +198,19 @@ final class ReactiveCall {
         }
 
         private Mono<Void> end() {
-            asked.lease().cancel(false);
-            CompletableFuture<Void> ended = granted.exceptionally(error -> Optional.empty())
-                    .thenCompose(holding -> holding.map(Holding::releaseAsync).orElseGet(this::endWithoutLease));
-            return Mono.fromFuture(ended, true);
+            granted.complete(Optional.empty());
+            Optional<Holding> holding =
+                    granted.exceptionally(error -> Optional.empty()).join();
+            return holding.map(this::release).orElse(Mono.empty());
         }
 
-        private CompletableFuture<Void> endWithoutLease() {
-            onEnd.run();
-            return CompletableFuture.completedFuture(null);
+        private Mono<Void> release(Holding holding) {
+            boolean staysHeld = keep(transaction, holding) || isBorrowed;
+            CompletableFuture<Void> released = holding.releaseAsync();
+            if (staysHeld) {
+                transaction.orElseThrow().idleLeases().offer(method.scopeOf(key), holding);
+            }
+            return Mono.fromFuture(released, true);
         }
     }
 }

@@ -18,6 +18,7 @@ record StartupCheck(
     /** A lazy bean may belong to another profile, so a bean that its key lacks is only a probable mistake. */
     void check(LeasedMethod method, boolean isLazy) {
         new KeyCheck(method, beans, !isLazy && !ApplicationTests.isStarting(), onDoubt).run();
+        MethodWarnings.log(method.method());
         String name = ClassUtils.getQualifiedMethodName(method.method());
         specOf(method).ifPresent(spec -> {
             client.ifPresent(known -> StoreLimits.require(known, spec, name));

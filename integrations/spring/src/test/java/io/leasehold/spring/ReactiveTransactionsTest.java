@@ -1,0 +1,176 @@
+package io.leasehold.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.Fence;
+import io.leasehold.LeaseClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
+import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import org.springframework.transaction.reactive.TransactionalOperator;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The lease of a reactive method lasts until the transaction has ended. */
+class ReactiveTransactionsTest {
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+
+    private final Instance instance =
+            Instance.of(UUID.randomUUID().toString(), Transactions.class, Manager.class, Calls.class);
+    private final Calls calls = instance.bean(Calls.class);
+    private final Manager manager = instance.bean(Manager.class);
+    private final LeaseClient client = instance.bean(LeaseClient.class);
+    private final TransactionalOperator transaction = TransactionalOperator.create(manager);
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableTransactionManagement
+    static class Transactions {}
+
+    /** Begins a new transaction each time, which ends when the test allows it. */
+    @SuppressWarnings("serial")
+    static class Manager extends AbstractReactiveTransactionManager {
+        final CompletableFuture<Void> isEnding = new CompletableFuture<>();
+        final CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+
+        @Override
+        protected Object doGetTransaction(TransactionSynchronizationManager state) {
+            return new Object();
+        }
+
+        @Override
+        protected Mono<Void> doBegin(
+                TransactionSynchronizationManager state, Object transaction, TransactionDefinition definition) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doCommit(TransactionSynchronizationManager state, GenericReactiveTransaction status) {
+            isEnding.complete(null);
+            return Mono.fromFuture(mayEnd, true);
+        }
+
+        @Override
+        protected Mono<Void> doRollback(TransactionSynchronizationManager state, GenericReactiveTransaction status) {
+            return doCommit(state, status);
+        }
+    }
+
+    static class Calls {
+        @Leased("k")
+        Mono<Fence> once(Mono<?> work, Fence fence) {
+            return work.thenReturn(fence);
+        }
+
+        @Leased(value = "k", waitFor = "1m")
+        Mono<Fence> waiting(Mono<?> work, Fence fence) {
+            return work.thenReturn(fence);
+        }
+
+        @Leased(value = "p", permits = 2, waitFor = "1m")
+        Flux<Fence> withPermit(Mono<?> work, Fence fence) {
+            return work.thenReturn(fence).flux();
+        }
+
+        @Leased("k")
+        @Transactional
+        Mono<String> inOwnTransaction() {
+            return Mono.just("written");
+        }
+    }
+
+    @AfterEach
+    void close() {
+        instance.close();
+    }
+
+    private Mono<Fence> once() {
+        return calls.once(Mono.empty(), null);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"commit", "rollback", "failed commit"})
+    void theKeyIsFreeOnlyWhenTheCallersTransactionHasEnded(String end) {
+        Mono<Fence> call =
+                calls.once(end.equals("rollback") ? Mono.error(new IllegalStateException()) : Mono.empty(), null);
+        CompletableFuture<Fence> result =
+                transaction.transactional(call).onErrorComplete().toFuture();
+        manager.isEnding.join();
+        assertThat(client.held()).hasSize(1);
+
+        if (end.equals("failed commit")) {
+            manager.mayEnd.completeExceptionally(new IllegalStateException("the commit has failed"));
+        }
+        manager.mayEnd.complete(null);
+        assertThat(result).succeedsWithin(MAX_WAIT);
+        assertThat(once().block(MAX_WAIT)).isNotNull();
+    }
+
+    @Test
+    void aCancellationDoesNotOvertakeTheMethodsOwnCommit() {
+        Disposable call = calls.inOwnTransaction().subscribe();
+        manager.isEnding.join();
+        call.dispose();
+        assertThat(client.held()).hasSize(1);
+
+        manager.mayEnd.complete(null);
+        await().until(() -> client.held().isEmpty());
+    }
+
+    @Test
+    void laterCallsShareTheLeaseEvenInAnInnerTransaction() {
+        manager.mayEnd.complete(null);
+        List<Fence> fences = transaction
+                .transactional(Flux.concat(once(), once(), transaction.transactional(once()), once()))
+                .collectList()
+                .block(MAX_WAIT);
+        assertThat(fences).hasSize(4).containsOnly(fences.get(0));
+        assertThat(client.held()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void parallelCallsOfOneTransactionTakeTurns(int allowed) {
+        manager.mayEnd.complete(null);
+        AtomicInteger running = new AtomicInteger();
+        AtomicInteger most = new AtomicInteger();
+        Mono<?> work = Mono.fromRunnable(() -> most.accumulateAndGet(running.incrementAndGet(), Math::max))
+                .then(Mono.delay(Duration.ofMillis(2)))
+                .doOnNext(tick -> running.decrementAndGet());
+        Flux<Fence> all =
+                Flux.range(0, 20).flatMap(i -> allowed == 1 ? calls.waiting(work, null) : calls.withPermit(work, null));
+
+        assertThat(transaction.transactional(all).count().block(MAX_WAIT)).isEqualTo(20);
+        assertThat(most).hasValueBetween(1, allowed);
+        await().until(() -> client.held().isEmpty());
+    }
+
+    @Test
+    void aCancelledTransactionLeavesNoLeaseAndNoWaiter() {
+        manager.mayEnd.complete(null);
+        for (int i = 0; i < 200; i++) {
+            Flux<Fence> two = Flux.merge(calls.waiting(Mono.empty(), null), calls.waiting(Mono.never(), null));
+            transaction
+                    .transactional(two)
+                    .take(Duration.ofNanos(10_000L * i + 1))
+                    .blockLast(MAX_WAIT);
+        }
+        assertThat(calls.waiting(Mono.empty(), null).block(MAX_WAIT)).isNotNull();
+        await().until(() -> client.held().isEmpty());
+    }
+}
