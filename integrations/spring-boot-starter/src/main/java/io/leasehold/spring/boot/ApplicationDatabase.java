@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
@@ -33,6 +34,14 @@ final class ApplicationDatabase {
     ApplicationDatabase(BeanFactory beans, Environment properties) {
         this.bean = Optional.ofNullable(beans.getBeanProvider(DataSource.class).getIfUnique());
         this.properties = properties;
+    }
+
+    static boolean usesR2dbc(ListableBeanFactory beans, Environment properties) {
+        String factory = "io.r2dbc.spi.ConnectionFactory";
+        return properties.containsProperty("spring.r2dbc.url")
+                || (ClassUtils.isPresent(factory, null)
+                        && beans.getBeanNamesForType(ClassUtils.resolveClassName(factory, null), true, false).length
+                                > 0);
     }
 
     /** Gives the data source if a test has put it in the place of the configured database, and does not tell how to connect there. */
@@ -81,7 +90,7 @@ final class ApplicationDatabase {
     }
 
     /** The bean, and what its proxies and wrappers delegate to. */
-    private Stream<Object> layers() {
+    Stream<Object> layers() {
         return Stream.iterate(
                         bean.map(Object.class::cast),
                         Optional::isPresent,

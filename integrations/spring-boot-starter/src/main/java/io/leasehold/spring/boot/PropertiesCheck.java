@@ -51,6 +51,10 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
             throw new LeaseSetupException(
                     asked + "the property was off when Spring chose the beans",
                     "With AOT, that happens in the build. Set leasehold.fenced-transactions=true for process-aot too, for example in application.properties.");
+        } else if (ApplicationDatabase.usesR2dbc(beans, environment)) {
+            LoggerFactory.getLogger(LeaseholdAutoConfiguration.class)
+                    .warn(
+                            "writes through R2DBC are not fenced, because leasehold.fenced-transactions covers only JDBC and JPA. Check the fencing token in those writes");
         }
     }
 

@@ -71,12 +71,23 @@ record StoreChoice(
                 || (TestRun.isStarting()
                         && stores.stream()
                                 .allMatch(store -> providerOf(store.scheme()).isPresent()));
+        Optional<PoolChoices> pool = database()
+                .filter(database -> opener.isEmpty())
+                .map(database ->
+                        new PoolChoices(database.layers().toList(), stores.get(0), "settings", properties.settings()));
         if (!isExcused) {
-            refusalOf(client).ifPresent(refusal -> {
-                client.close();
-                throw unusable(refusal);
-            });
+            // during a move, leases may work without the old store
+            failureOf(client)
+                    .flatMap(failure -> refusalIn(failure)
+                            .map(StoreChoice::unusable)
+                            .or(() -> pool.filter(choices -> stores.size() == 1)
+                                    .flatMap(choices -> choices.explain(failure))))
+                    .ifPresent(mistake -> {
+                        client.close();
+                        throw mistake;
+                    });
         }
+        pool.ifPresent(PoolChoices::warn);
         return client;
     }
 
@@ -138,13 +149,19 @@ record StoreChoice(
         } else {
             source = database()
                     .flatMap(database -> database.settings(overridden))
-                    .orElseThrow(
-                            () -> new LeaseSetupException(
-                                    "leasehold.uri is not set, so the leases have no store",
-                                    "Set it, as in redis://localhost:6379, and add that provider, such as leasehold-provider-redis."
-                                            + " With leasehold-provider-jdbc, spring.datasource.url is enough. For the Redis of spring.data.redis, set leasehold.use-spring-redis=true."));
+                    .orElseThrow(this::noStore);
         }
         return complete(source, "settings", properties.settings(), bundle);
+    }
+
+    private LeaseSetupException noStore() {
+        String cure = ApplicationDatabase.usesR2dbc(beans, environment)
+                ? "Leasehold cannot keep leases through R2DBC. Set it to the JDBC URL of that database, as in jdbc:postgresql://localhost/shop,"
+                        + " with leasehold.settings.user and leasehold.settings.password. Add the database's JDBC driver"
+                        + (providerOf("jdbc").isPresent() ? "." : " and leasehold-provider-jdbc.")
+                : "Set it, as in redis://localhost:6379, and add that provider, such as leasehold-provider-redis."
+                        + " With leasehold-provider-jdbc, spring.datasource.url is enough. For the Redis of spring.data.redis, set leasehold.use-spring-redis=true.";
+        return new LeaseSetupException("leasehold.uri is not set, so the leases have no store", cure);
     }
 
     private Optional<ProviderSettings> newStore(Optional<ProviderSettings> old) {
@@ -154,6 +171,11 @@ record StoreChoice(
         Optional<ProviderSettings> settings =
                 store.source().map(source -> complete(source, "moving-to-settings", limits.movingToSettings(), bundle));
         settings.ifPresent(next -> store.warnOfLastStep(old, next));
+        if (limits.movingToDatabase()) {
+            List<Object> layers =
+                    new ApplicationDatabase(beans, environment).layers().toList();
+            new PoolChoices(layers, settings.orElseThrow(), "moving-to-settings", limits.movingToSettings()).warn();
+        }
         return settings;
     }
 
@@ -207,8 +229,7 @@ record StoreChoice(
         return () -> bundles.getBundle(name);
     }
 
-    /** Why the provider has refused its settings. A server that is down may come, and so may a file that a sidecar writes. */
-    private static Optional<Throwable> refusalOf(LeaseClient client) {
+    private static Optional<Throwable> failureOf(LeaseClient client) {
         try {
             if (client.traits().capabilities().isEmpty()) { // not connected, so the answer comes at once
                 client.ping();
@@ -216,13 +237,18 @@ record StoreChoice(
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (LeaseException | IllegalArgumentException e) {
-            return Causes.of(e)
-                    .dropWhile(LeaseUnavailableException.class::isInstance)
-                    .findFirst()
-                    .filter(cause ->
-                            cause instanceof IllegalArgumentException && !Causes.include(cause, IOException.class));
+            return Optional.of(e);
         }
         return Optional.empty();
+    }
+
+    /** Why the provider has refused its settings. A server that is down may come, and so may a file that a sidecar writes. */
+    private static Optional<Throwable> refusalIn(Throwable failure) {
+        return Causes.of(failure)
+                .dropWhile(LeaseUnavailableException.class::isInstance)
+                .findFirst()
+                .filter(cause ->
+                        cause instanceof IllegalArgumentException && !Causes.include(cause, IOException.class));
     }
 
     private static LeaseSetupException unusable(Throwable refusal) {

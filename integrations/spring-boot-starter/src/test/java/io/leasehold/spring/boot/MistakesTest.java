@@ -10,7 +10,13 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,12 +29,17 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.data.domain.Page;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.test.context.TestContextManager;
+import reactor.core.publisher.Flux;
 
 /** What can never work stops the start, and what is probably wrong gets one warning. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -231,5 +242,65 @@ class MistakesTest {
                                 .contains("ifTaken");
                     }
                 });
+    }
+
+    static class Results {
+        @Leased("k")
+        Stream<String> stream() {
+            return Stream.of();
+        }
+
+        @Leased("k")
+        Future<String> future() {
+            return new FutureTask<>(() -> "");
+        }
+
+        @Leased("k")
+        Optional<Flux<String>> wrapped() {
+            return Optional.empty();
+        }
+
+        @Leased("k")
+        @Cacheable("prices")
+        String cached() {
+            return "";
+        }
+
+        @Leased("k")
+        @CacheEvict("prices")
+        CompletableFuture<Page<String>> fine() {
+            return new CompletableFuture<>();
+        }
+    }
+
+    @Test
+    void lazyResultsAndCachesGetAWarningThatStopsNoStart(CapturedOutput log) {
+        application
+                .withBean(Results.class)
+                .withPropertyValues("leasehold.strict=true")
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll())
+                .containsOnlyOnce("Results.stream returns a Stream")
+                .containsOnlyOnce("Results.future returns a Future")
+                .containsOnlyOnce("Results.wrapped returns a Flux")
+                .containsOnlyOnce("Results.cached is @Cacheable")
+                .doesNotContain("Results.fine");
+    }
+
+    @Test
+    void usersOfR2dbcLearnWhatNeedsJdbc(CapturedOutput log) {
+        String r2dbc = "spring.r2dbc.url=r2dbc:postgresql://localhost/shop";
+        requireRefused(
+                new ApplicationContextRunner()
+                        .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class))
+                        .withPropertyValues(r2dbc),
+                "leasehold.uri is not set",
+                "Add the database's JDBC driver.");
+
+        application
+                .withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:h2:mem:"))
+                .withPropertyValues(r2dbc, "leasehold.fenced-transactions=true", "leasehold.strict=true")
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll()).containsOnlyOnce("writes through R2DBC are not fenced");
     }
 }
