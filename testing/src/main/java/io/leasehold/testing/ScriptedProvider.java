@@ -34,11 +34,17 @@ public final class ScriptedProvider extends FlakyProvider {
 
     /** A provider that declares other traits. Without {@link Capability#PUSH_WATCH} its watches never fire. */
     public ScriptedProvider(LeaseClock clock, ProviderTraits traits) {
-        this(new InMemoryRecordStore(new InMemoryRecordStore.Table(), clock), clock, traits);
+        this(clock, traits, false);
     }
 
-    private ScriptedProvider(InMemoryRecordStore store, LeaseClock clock, ProviderTraits traits) {
-        super(RecordStoreProvider.over(store, ProviderContext.of(clock, clock.newScheduler("scripted")))
+    ScriptedProvider(LeaseClock clock, ProviderTraits traits, boolean sharesTokens) {
+        this(new InMemoryRecordStore(new InMemoryRecordStore.Table(), clock), clock, traits, sharesTokens);
+    }
+
+    private ScriptedProvider(InMemoryRecordStore store, LeaseClock clock, ProviderTraits traits, boolean sharesTokens) {
+        super(RecordStoreProvider.over(
+                        sharesTokens ? new SharedTokensStore(store) : store,
+                        ProviderContext.of(clock, clock.newScheduler("scripted")))
                 .traits(traits)
                 .build());
         this.store = store;

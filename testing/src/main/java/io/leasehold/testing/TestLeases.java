@@ -1,10 +1,12 @@
 package io.leasehold.testing;
 
+import io.leasehold.Capability;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseSpec;
+import io.leasehold.ProviderTraits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -48,9 +50,11 @@ public final class TestLeases implements AutoCloseable {
     private static final HolderId APPLICATION = HolderId.of("application");
     private static final HolderId RIVAL = HolderId.of("rival");
     private static final Duration RIVAL_TTL = Duration.ofHours(1);
+    private static final ProviderTraits TRAITS = ProviderTraits.of(
+            Duration.ofMillis(50), Capability.PUSH_WATCH, Capability.BATCHED_HEARTBEATS, Capability.FORGETS_KEYS);
 
     private final ManualClock clock = new ManualClock();
-    private final ScriptedProvider provider = new ScriptedProvider(clock);
+    private final ScriptedProvider provider;
     private final Map<Integer, Event> events = new ConcurrentHashMap<>();
     private final List<LeaseClient> opened = new ArrayList<>();
     private final StalledWaits waits;
@@ -69,6 +73,11 @@ public final class TestLeases implements AutoCloseable {
     private int looks;
 
     TestLeases(LeaseClock realTime) {
+        this(realTime, false);
+    }
+
+    private TestLeases(LeaseClock realTime, boolean sharesTokens) {
+        provider = new ScriptedProvider(clock, TRAITS, sharesTokens);
         waits = new StalledWaits(clock, realTime);
         rival = newClient(RIVAL);
         client = Observed.client(newClient(APPLICATION), this::looked);
@@ -88,6 +97,14 @@ public final class TestLeases implements AutoCloseable {
     /** A back end that has granted nothing yet, and a client of it. */
     public static TestLeases open() {
         return new TestLeases(LeaseClock.system());
+    }
+
+    /**
+     * Does the same as {@link #open()}, for tests whose gate outlives this object, as in a shared database. Each grant has a higher token than all earlier
+     * ones of objects that were opened in this way. The tokens follow the real time, and so differ from run to run. The leases are not shared.
+     */
+    public static TestLeases openWithSharedTokens() {
+        return new TestLeases(LeaseClock.system(), true);
     }
 
     /** What the code under test is given, in place of the client that it opens in production. Closed with this object. */

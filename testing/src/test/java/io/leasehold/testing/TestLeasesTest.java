@@ -3,6 +3,7 @@ package io.leasehold.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.FencingToken;
 import io.leasehold.Lease;
 import io.leasehold.Lease.LeaseState;
 import io.leasehold.LeaseClient;
@@ -199,5 +200,22 @@ class TestLeasesTest {
         assertThatThrownBy(lease::isHeld)
                 .hasMessageContaining("disk full")
                 .hasRootCauseInstanceOf(java.io.IOException.class);
+    }
+
+    @Test
+    void tokensBeginAtOneUnlessTheyAreShared() throws Exception {
+        try (TestLeases plain = TestLeases.open();
+                TestLeases one = TestLeases.openWithSharedTokens();
+                TestLeases two = TestLeases.openWithSharedTokens()) {
+            List<FencingToken> tokens = new ArrayList<>();
+            for (TestLeases each : List.of(plain, one, one, two, one, two)) {
+                try (Lease lease = each.client().acquire(LeaseSpec.of("order/7").shortLived())) {
+                    tokens.add(lease.token());
+                }
+                each.advance(Duration.ofSeconds(6L * tokens.size()));
+            }
+            assertThat(tokens).startsWith(new FencingToken(1, 1)).isSorted().doesNotHaveDuplicates();
+            assertThat(two.client().inspect("order/7")).isEmpty();
+        }
     }
 }

@@ -25,7 +25,8 @@ import org.springframework.context.annotation.Import;
  * }
  * }</pre>
  *
- * <p>What a test method does to the leases is undone after it, as {@link TestLeases#beginTest()} describes.
+ * <p>What a test method does to the leases is undone after it, as {@link TestLeases#beginTest()} describes. All contexts
+ * {@linkplain TestLeases#openWithSharedTokens() share their tokens}, so they can pass the gate of one database.
  */
 @Documented
 @Inherited
@@ -48,7 +49,7 @@ class TestLeasesConfiguration {
 
     @Bean
     TestLeases testLeases() {
-        return TestLeases.open();
+        return TestLeases.openWithSharedTokens();
     }
 
     @Bean
