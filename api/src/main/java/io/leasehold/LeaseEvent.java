@@ -18,7 +18,21 @@ public sealed interface LeaseEvent {
      *
      * @param nanoTime the instant before the request is handed over
      */
-    record AttemptSent(String key, LeaseId leaseId, long term, long nanoTime) implements LeaseEvent {}
+    record AttemptSent(String key, LeaseId leaseId, long term, long nanoTime) implements LeaseEvent {
+
+        /** An event that tells whether its key {@linkplain #isShortLived is short-lived}. */
+        public AttemptSent(String key, LeaseId leaseId, long term, long nanoTime, boolean isShortLived) {
+            this(key, leaseId, term, nanoTime);
+            if (isShortLived) {
+                ShortLivedAttempts.EVENTS.add(this);
+            }
+        }
+
+        /** Says whether the caller's spec is {@link LeaseSpec#shortLived}, so that the key is a poor label for a metric. {@code equals} ignores it. */
+        public boolean isShortLived() {
+            return ShortLivedAttempts.EVENTS.contains(this);
+        }
+    }
 
     /**
      * An attempt was granted.

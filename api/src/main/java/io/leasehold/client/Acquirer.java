@@ -195,7 +195,8 @@ final class Acquirer {
                 queues ? caller.patience() : Patience.ENDLESS);
         caller.offeredTurns = request.patience().turns();
         keys.attemptBegins(request.leaseId());
-        threads.emit(() -> new LeaseEvent.AttemptSent(request.key(), request.leaseId(), request.term(), start.nano()));
+        threads.emit(() -> new LeaseEvent.AttemptSent(
+                request.key(), request.leaseId(), request.term(), start.nano(), spec.isShortLived()));
         return new Attempt(caller, request, start);
     }
 

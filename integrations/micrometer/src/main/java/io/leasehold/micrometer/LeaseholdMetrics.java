@@ -64,12 +64,12 @@ public final class LeaseholdMetrics implements MeterBinder {
 
     /**
      * Meters with the first 50 keys as they are. Further keys share the meters of their folder, such as {@code order/*}, or of their text before the first
-     * digit. After 50 such groups, all others share {@code *}.
+     * digit. After 50 such groups, all others share {@code *}. A {@linkplain io.leasehold.LeaseSpec#shortLived short-lived} key always counts in its group.
      *
      * @param client not closed by this object
      */
     public LeaseholdMetrics(LeaseClient client) {
-        this(client, new BoundedKeys());
+        this(client, new BoundedKeys(true));
     }
 
     /**
@@ -157,7 +157,7 @@ public final class LeaseholdMetrics implements MeterBinder {
         private final Set<LeaseId> heldTooLong = new HashSet<>();
         private final Map<LeaseId, Active> active = new HashMap<>();
 
-        private record Active(LongTaskTimer.Sample sample, long validUntil) {}
+        private record Active(LongTaskTimer.Sample sample, String tag, long validUntil) {}
 
         private Meters(MeterRegistry registry) {
             this.registry = registry;
@@ -167,6 +167,9 @@ public final class LeaseholdMetrics implements MeterBinder {
         public void onEvent(LeaseEvent event) {
             if (event instanceof LeaseEvent.AttemptSent sent) {
                 attempts.put(sent.leaseId(), sent.nanoTime());
+                if (sent.isShortLived()) {
+                    KeyTags.markShortLived(sent.key(), group);
+                }
             } else if (event instanceof LeaseEvent.Refused refused) {
                 Long sent = attempts.remove(refused.leaseId());
                 acquire(
@@ -221,12 +224,13 @@ public final class LeaseholdMetrics implements MeterBinder {
         }
 
         private void begin(LeaseEvent.Granted granted) {
+            String tag = tag(granted.fence().key());
             LongTaskTimer.Sample sample = LongTaskTimer.builder("leasehold.lease.active")
                     .description("Leases that are held now")
-                    .tag(KEY, tag(granted.fence().key()))
+                    .tag(KEY, tag)
                     .register(registry)
                     .start();
-            active.put(granted.fence().leaseId(), new Active(sample, granted.validUntil()));
+            active.put(granted.fence().leaseId(), new Active(sample, tag, granted.validUntil()));
         }
 
         private void extended(LeaseEvent.Extended extended) {
@@ -235,10 +239,10 @@ public final class LeaseholdMetrics implements MeterBinder {
                         .description("What was left of the lease when a heartbeat was confirmed")
                         .baseUnit("seconds")
                         .publishPercentiles(0) // the least: the mean hides a lease that was nearly lost
-                        .tag(KEY, tag(extended.fence().key()))
+                        .tag(KEY, before.tag())
                         .register(registry)
                         .record((before.validUntil() - extended.nanoTime()) / 1e9);
-                return new Active(before.sample(), extended.validUntil());
+                return new Active(before.sample(), before.tag(), extended.validUntil());
             });
         }
 
@@ -249,7 +253,7 @@ public final class LeaseholdMetrics implements MeterBinder {
             }
             Timer.builder("leasehold.lease.duration")
                     .description("How long leases lasted")
-                    .tags(KEY, tag(fence.key()), "end", text(end))
+                    .tags(KEY, over == null ? tag(fence.key()) : over.tag(), "end", text(end))
                     .register(registry)
                     .record(held);
         }

@@ -45,13 +45,13 @@ public final class ObservedLeaseClient implements LeaseClient {
     private final Function<String, String> group;
 
     /**
-     * Observations with the first 50 keys as they are, and groups for further ones, as {@link LeaseholdMetrics} has them.
+     * Observations with the first 50 keys as they are, and groups for further and short-lived ones, as {@link LeaseholdMetrics} has them.
      *
      * @param client does the work; closed with this client
      * @param registry gets the observations
      */
     public ObservedLeaseClient(LeaseClient client, ObservationRegistry registry) {
-        this(client, registry, new BoundedKeys());
+        this(client, registry, new BoundedKeys(true));
     }
 
     /**
@@ -113,6 +113,9 @@ public final class ObservedLeaseClient implements LeaseClient {
 
         private Wait(LeaseSpec asked) {
             spec = asked.onHeldByOther(noting(holders));
+            if (asked.isShortLived()) {
+                KeyTags.markShortLived(asked.key(), group);
+            }
             String key = KeyTags.of(asked.key(), group);
             observation = Observation.createNotStarted("leasehold.wait", registry)
                     .contextualName("acquire " + key)

@@ -4,6 +4,7 @@ import io.leasehold.Capability;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseListener;
+import io.leasehold.micrometer.KeyTags;
 import io.leasehold.micrometer.ObservedLeaseClient;
 import io.leasehold.spring.LeaderOnlyBeans;
 import io.leasehold.spring.LeaseSpecs;
@@ -105,7 +106,12 @@ public class LeaseholdAutoConfiguration {
         listeners.orderedStream().forEach(builder::listener);
         ObservationRegistry registry = observations.getIfUnique();
         LeaseClient client = new StoreChoice(properties, limits, environment, beans).open(builder);
-        return registry == null ? client : new ObservedLeaseClient(client, registry);
+        if (registry == null) {
+            return client;
+        }
+        return limits.groupShortLivedKeys()
+                ? new ObservedLeaseClient(client, registry)
+                : new ObservedLeaseClient(client, registry, KeyTags.firstKeys());
     }
 
     @Bean

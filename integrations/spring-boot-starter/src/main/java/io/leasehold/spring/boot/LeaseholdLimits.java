@@ -20,6 +20,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param movingToSslBundle the name of the SSL bundle for the new store
  * @param movingToDatabase whether the leases move to the application's database, which needs no URI
  * @param useSpringRedis whether the leases are kept in the Redis that spring.data.redis or a service connection names
+ * @param groupShortLivedKeys whether short-lived keys share the meters of their group, such as that of all orders
  * @param strict whether probable mistakes stop the application at its start, instead of being logged as warnings
  */
 @ConfigurationProperties("leasehold")
@@ -34,6 +35,7 @@ record LeaseholdLimits(
         @Nullable String movingToSslBundle,
         @DefaultValue("false") boolean movingToDatabase,
         @DefaultValue("false") boolean useSpringRedis,
+        @DefaultValue("true") boolean groupShortLivedKeys,
         @DefaultValue("false") boolean strict) {
 
     /** Leaves out the URI, which may have a password. */

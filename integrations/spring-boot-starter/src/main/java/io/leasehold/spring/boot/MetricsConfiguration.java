@@ -1,6 +1,7 @@
 package io.leasehold.spring.boot;
 
 import io.leasehold.LeaseClient;
+import io.leasehold.micrometer.KeyTags;
 import io.leasehold.micrometer.LeaseholdMetrics;
 import io.leasehold.recipe.LeaderElection;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -16,8 +17,10 @@ class MetricsConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LeaseholdMetrics leaseholdMetrics(LeaseClient client) {
-        return new LeaseholdMetrics(client);
+    LeaseholdMetrics leaseholdMetrics(LeaseClient client, LeaseholdLimits limits) {
+        return limits.groupShortLivedKeys()
+                ? new LeaseholdMetrics(client)
+                : new LeaseholdMetrics(client, KeyTags.firstKeys());
     }
 
     @Bean
