@@ -28,7 +28,8 @@ class DocumentedCodeTest {
             Pattern.compile("^ *```(\\S*)\\n(.*?)^ *```$", Pattern.MULTILINE | Pattern.DOTALL);
     private static final Pattern LOOKS_LIKE_A_COMMAND =
             Pattern.compile("^ *(\\$ |\\./|(mvn|java|docker|leasehold) )", Pattern.MULTILINE);
-    private static final Pattern EXCERPT = Pattern.compile("<!-- (\\S+) -->\n```java\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern EXCERPT =
+            Pattern.compile("<!-- (\\S+) -->\n```(?:java|kotlin)\n(.*?)```", Pattern.DOTALL);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!http)([^)#]*)(?:#([^)]*))?\\)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)$", Pattern.MULTILINE);
     private static final Path ROOT = Path.of("../..");
@@ -75,7 +76,7 @@ class DocumentedCodeTest {
         for (MatchResult excerpt : excerpts) {
             assertThat(Files.readString(ROOT.resolve(excerpt.group(1)))).contains(excerpt.group(2));
         }
-        assertThat(BLOCK.matcher(text).results().filter(block -> block.group(1).equals("java")))
+        assertThat(BLOCK.matcher(text).results().filter(block -> block.group(1).matches("java|kotlin")))
                 .as("blocks of code; each needs a comment that names the file it is from, or a form of ShownCode")
                 .hasSize(excerpts.size() + ShownCode.in(document).size());
     }
