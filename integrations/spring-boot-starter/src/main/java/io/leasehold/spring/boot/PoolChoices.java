@@ -75,9 +75,10 @@ record PoolChoices(List<Object> layers, ProviderSettings store, String settingsN
                 .filter(cause -> !missed.isEmpty() && lacksTable(cause))
                 .findFirst()
                 .map(cause -> new LeaseSetupException(
-                        describe(missed) + ". Without it, they can neither use nor create the table " + table(),
-                        missed.stream().map(this::cure).distinct().collect(Collectors.joining(" ")),
-                        cause));
+                        describe(missed) + ". Without it, they can neither use nor create the table " + table() + " ("
+                                + (cause instanceof UnsafeBackendException unsafe ? unsafe.found() : cause.getMessage())
+                                + ")",
+                        missed.stream().map(this::cure).distinct().collect(Collectors.joining(" "))));
     }
 
     private static boolean lacksTable(Throwable cause) {
