@@ -126,9 +126,7 @@ class OutageTest {
             Version first = store.compareAndSet(KEY, Version.ABSENT, TestRecords.record(KEY, "1"), Opened.SOON)
                     .version()
                     .orElseThrow();
-            server.process().pause();
-            server.process().copyData();
-            server.process().resume();
+            server.process().copyData(); // nobody writes now, and a pause could outlast the session
             assertThat(store.compareAndSet(KEY, first, TestRecords.record(KEY, "2"), Opened.SOON)
                             .version())
                     .isPresent();
