@@ -191,7 +191,7 @@ const idOf = lease => isRecipe(lease) ? lease.key + '\n' : lease.key;
 /** Long keys mostly differ at their end. */
 function withoutMiddle(key) {
   const characters = [...key];
-  return characters.length <= 80 ? key : characters.slice(0, 30).join('') + '…' + characters.slice(-45).join('');
+  return characters.length <= 64 ? key : characters.slice(0, 16).join('') + '…' + characters.slice(-36).join('');
 }
 
 /** Keeps the row of a key, so that the focus stays on it. */

@@ -270,7 +270,7 @@ class UiCommandTest {
                 Lease third = ann.acquire(spec(large), PATIENCE)) {
             patiently().until(() -> row(markup).getText().contains("held"));
             assertThat(row("aU+202Egpj.exe").getText()).contains("held");
-            assertThat(row("k".repeat(30) + "…" + "k".repeat(40) + "/4711")
+            assertThat(row("k".repeat(16) + "…" + "k".repeat(31) + "/4711")
                             .getSize()
                             .getHeight())
                     .isLessThan(100);
