@@ -108,7 +108,10 @@ final class ApplicationDatabase {
     private static Optional<Object> unwrapped(Object wrapper) {
         try {
             Class<?> hikari = ClassUtils.forName("com.zaxxer.hikari.HikariDataSource", null);
-            return wrapper instanceof Wrapper source && !hikari.isInstance(source)
+            // one with a URL is no wrapper, and H2 writes each failed unwrap to a file in the working directory
+            return wrapper instanceof Wrapper source
+                            && !hikari.isInstance(source)
+                            && urlOf(source).isEmpty()
                     ? Optional.ofNullable(source.unwrap(hikari))
                     : Optional.empty();
         } catch (ClassNotFoundException | SQLException | RuntimeException e) {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -175,5 +177,22 @@ class SetUpTest {
                                             CurrentLease.find().orElseThrow().remaining())
                                     .isLessThanOrEqualTo(Duration.ofSeconds(5)));
                 });
+    }
+
+    @Test
+    void aDriversOwnDataSourceIsNotAskedForAPool() {
+        AtomicInteger asked = new AtomicInteger();
+        DataSource source = new DriverManagerDataSource(newUrl()) {
+            @Override
+            public <T> T unwrap(Class<T> type) throws SQLException {
+                asked.incrementAndGet();
+                return super.unwrap(type);
+            }
+        };
+        application
+                .withPropertyValues("leasehold.fenced-transactions=false")
+                .withBean(DataSource.class, () -> source)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(asked).hasValue(0);
     }
 }
