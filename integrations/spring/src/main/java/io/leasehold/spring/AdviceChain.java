@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -52,22 +53,56 @@ record AdviceChain(ProxyMethodInvocation call, List<Object> advice) {
     /** An aspect that the application has put before the authorization stays there, because it may log the caller in. */
     @Nullable
     Object authorize(Leasing then) throws Throwable {
+        int end = endOfAuthorization(
+                advice.stream().takeWhile(each -> !needsLease(each)).toList());
+        if (end == 0) {
+            return authorizeAhead(then);
+        }
+        List<Object> inside = new ArrayList<>(List.of(ExposeInvocationInterceptor.INSTANCE)); // aspects need it first
+        inside.addAll(advice.subList(end, advice.size()));
+        return new Invocation(
+                        call,
+                        advice.subList(0, end),
+                        allowed -> new AdviceChain((ProxyMethodInvocation) allowed, inside).authorizeAhead(then))
+                .proceed();
+    }
+
+    /** Tries the checks that the application has put inside its transaction. They also keep their place, so nothing is allowed by this alone. */
+    private @Nullable Object authorizeAhead(Leasing then) throws Throwable {
+        List<Object> checks = advice.subList(0, endOfAuthorization(advice)).stream()
+                .filter(each -> !needsLease(each) && !(each instanceof ExposeInvocationInterceptor))
+                .toList();
+        // an aspect among them may need the transaction, and the checks may need the aspect
+        if (checks.isEmpty() || !checks.stream().allMatch(AdviceChain::authorizes)) {
+            return then.around(this);
+        }
+        AtomicBoolean isAllowed = new AtomicBoolean();
+        try {
+            return new Invocation(call, checks, allowed -> {
+                        isAllowed.set(true);
+                        return then.around(new AdviceChain((ProxyMethodInvocation) allowed, advice));
+                    })
+                    .proceed();
+        } catch (RuntimeException e) {
+            if (isAllowed.get()
+                    || isA(e, "org.springframework.security.access.AccessDeniedException")
+                    || isA(e, "org.springframework.security.core.AuthenticationException")) {
+                throw e;
+            }
+            return then.around(this); // a check that fails in another way may need the transaction
+        }
+    }
+
+    private static int endOfAuthorization(List<Object> advice) {
         int end = advice.size();
         while (end > 0 && !authorizes(advice.get(end - 1))) {
             end--;
         }
-        if (end == 0) {
-            return then.around(this);
-        }
-        List<Object> outside = new ArrayList<>();
-        List<Object> inside = new ArrayList<>(List.of(ExposeInvocationInterceptor.INSTANCE)); // aspects need it first
-        for (int i = 0; i < advice.size(); i++) {
-            Object next = advice.get(i);
-            (i >= end || NEEDS_LEASE.matcher(next.getClass().getName()).matches() ? inside : outside).add(next);
-        }
-        return new Invocation(
-                        call, outside, allowed -> then.around(new AdviceChain((ProxyMethodInvocation) allowed, inside)))
-                .proceed();
+        return end;
+    }
+
+    private static boolean needsLease(Object advice) {
+        return NEEDS_LEASE.matcher(advice.getClass().getName()).matches();
     }
 
     /** Spring Security wraps all its interceptors in one class, so only the pointcut tells them apart. */

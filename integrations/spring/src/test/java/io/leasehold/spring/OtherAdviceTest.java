@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
+import org.aspectj.lang.annotation.Before;
 import org.hibernate.validator.messageinterpolation.ParameterMessageInterpolator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,6 +48,7 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
 import reactor.core.publisher.Mono;
@@ -111,6 +113,15 @@ class OtherAdviceTest {
     }
 
     @Aspect
+    @Order(1)
+    static class Tenant {
+        @Before("within(*..OtherAdviceTest.Shop) && execution(* forTenant())")
+        void chooses() {
+            note("tenant");
+        }
+    }
+
+    @Aspect
     static class Audit {
         @Around("within(*..OtherAdviceTest.Shop) && execution(* nightly()) && @annotation(leased)")
         Object notes(ProceedingJoinPoint call, Leased leased) throws Throwable {
@@ -120,7 +131,7 @@ class OtherAdviceTest {
     }
 
     @Validated
-    static class Shop {
+    public static class Shop {
         @PreAuthorize("hasRole('ADMIN')")
         @Transactional
         @Leased("ship/#{#id}")
@@ -135,6 +146,22 @@ class OtherAdviceTest {
         @Secured("ROLE_ADMIN")
         @Leased("secured")
         public void secured() {}
+
+        @PreAuthorize("hasRole('ADMIN')")
+        @Transactional
+        @Leased("tenant")
+        public void forTenant() {}
+
+        @PreAuthorize("this.isOwner(#p0)")
+        @Transactional
+        @Leased("owned")
+        public String owned(String user) {
+            return user;
+        }
+
+        public boolean isOwner(String user) {
+            return TransactionAspectSupport.currentTransactionStatus().hasTransaction() && user.equals("ann");
+        }
 
         @Leased("later")
         public Mono<String> later(@NotNull String text) {
@@ -195,7 +222,8 @@ class OtherAdviceTest {
 
     @BeforeAll
     static void start() {
-        instance = Instance.of(UUID.randomUUID().toString(), Advice.class, RunAsAdmin.class, Audit.class, Shop.class);
+        instance = Instance.of(
+                UUID.randomUUID().toString(), Advice.class, RunAsAdmin.class, Tenant.class, Audit.class, Shop.class);
         shop = instance.bean(Shop.class);
     }
 
@@ -275,5 +303,19 @@ class OtherAdviceTest {
             Mono<Fence> allowed = ship.contextWrite(ReactiveSecurityContextHolder.withAuthentication(user("ADMIN")));
             assertThat(allowed.block().token()).isLessThan(allowed.block().token());
         }
+    }
+
+    @Test
+    void anAspectBetweenTheTransactionAndTheAuthorizationStaysThere() {
+        shop.forTenant();
+        assertThat(STEPS).containsExactly("begin under tenant", "tenant under tenant");
+        logIn("USER");
+        assertThatThrownBy(shop::forTenant).isInstanceOf(AccessDeniedException.class);
+    }
+
+    @Test
+    void aPermissionThatNeedsTheTransactionIsCheckedInIt() {
+        assertThat(shop.owned("ann")).isEqualTo("ann");
+        assertThatThrownBy(() -> shop.owned("bob")).isInstanceOf(AccessDeniedException.class);
     }
 }
