@@ -104,7 +104,7 @@ final class KeyText {
         boolean isZoned = type == Date.class || value instanceof Timestamp || value instanceof Calendar;
         if (value instanceof CharSequence || value instanceof Number || value instanceof Enum || depth > MAX_DEPTH) {
             return Optional.empty();
-        } else if (text.contains(type.getName() + "@")) {
+        } else if (showsAddress(type, text)) {
             return Optional.of(type.getTypeName() + " has no toString() that shows only its value");
         } else if (isZoned && text.contains(value.toString())) {
             return Optional.of("the text of " + type.getName() + " depends on the JVM's time zone");
@@ -115,6 +115,11 @@ final class KeyText {
                 .filter(Objects::nonNull)
                 .flatMap(part -> flaw(part, text, depth + 1).stream())
                 .findFirst();
+    }
+
+    /** A proxy, such as a lazy entity, shows the address of its target, which is of a superclass. */
+    private static boolean showsAddress(@Nullable Class<?> type, String text) {
+        return type != null && (text.contains(type.getName() + "@") || showsAddress(type.getSuperclass(), text));
     }
 
     private static boolean isShown(Object container, String text) {

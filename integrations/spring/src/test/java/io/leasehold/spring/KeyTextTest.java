@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
 
 class KeyTextTest {
 
@@ -32,6 +33,8 @@ class KeyTextTest {
             return CurrentLease.fence().key();
         }
     }
+
+    static class Entity {}
 
     record Id(Object value) {}
 
@@ -103,6 +106,7 @@ class KeyTextTest {
     void anyOtherTextThatDependsOnTheJvmIsRefused() {
         assertThat(List.of(
                         new Object(),
+                        new ProxyFactory(new Entity()).getProxy(),
                         new Id(new byte[1]),
                         new Id(new Id(new Object())),
                         List.of(new Object()),
