@@ -50,7 +50,7 @@ public final class TestLeases implements AutoCloseable {
     private static final HolderId APPLICATION = HolderId.of("application");
     private static final HolderId RIVAL = HolderId.of("rival");
     private static final Duration RIVAL_TTL = Duration.ofHours(1);
-    private static final ProviderTraits TRAITS = ProviderTraits.of(
+    private static final ProviderTraits WITH_CLEANUP = ProviderTraits.of(
             Duration.ofMillis(50), Capability.PUSH_WATCH, Capability.BATCHED_HEARTBEATS, Capability.FORGETS_KEYS);
 
     private final ManualClock clock = new ManualClock();
@@ -77,7 +77,8 @@ public final class TestLeases implements AutoCloseable {
     }
 
     private TestLeases(LeaseClock realTime, boolean sharesTokens) {
-        provider = new ScriptedProvider(clock, TRAITS, sharesTokens);
+        // a cleanup raises the first token of other keys, which a test may compare with a constant
+        provider = sharesTokens ? new ScriptedProvider(clock, WITH_CLEANUP, true) : new ScriptedProvider(clock);
         waits = new StalledWaits(clock, realTime);
         rival = newClient(RIVAL);
         client = Observed.client(newClient(APPLICATION), this::looked);
@@ -102,6 +103,7 @@ public final class TestLeases implements AutoCloseable {
     /**
      * Does the same as {@link #open()}, for tests whose gate outlives this object, as in a shared database. Each grant has a higher token than all earlier
      * ones of objects that were opened in this way. The tokens follow the real time, and so differ from run to run. The leases are not shared.
+     * Short-lived and unused keys are deleted, as in a real store.
      */
     public static TestLeases openWithSharedTokens() {
         return new TestLeases(LeaseClock.system(), true);

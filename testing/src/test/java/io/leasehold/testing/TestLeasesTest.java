@@ -218,4 +218,13 @@ class TestLeasesTest {
             assertThat(two.client().inspect("order/7")).isEmpty();
         }
     }
+
+    @Test
+    void noCleanupRaisesTheFirstTokenOfAKey() throws Exception {
+        try (TestLeases plain = TestLeases.open()) {
+            plain.client().acquire(LeaseSpec.of("order/7").shortLived()).close();
+            plain.advance(Duration.ofMinutes(5));
+            assertThat(plain.client().acquire("other").token()).isEqualTo(new FencingToken(1, 1));
+        }
+    }
 }
