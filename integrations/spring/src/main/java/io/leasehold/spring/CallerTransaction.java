@@ -1,19 +1,32 @@
 package io.leasehold.spring;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /** The reactive transaction around one subscription. It keeps that subscription's lease, so that the next holder sees the commit. Thread-safe. */
 final class CallerTransaction implements TransactionSynchronization {
 
+    private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
+
+    /** Spring may never report the end of a transaction that is cancelled while it is suspended, even if it resumes it afterwards. */
+    private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
+
     private final IdleLeases idleLeases;
     private @Nullable Holding kept;
     private boolean isOver;
+    private boolean isSuspended;
+    private boolean hasSignOfLife;
+    private @Nullable Disposable timer;
 
     private CallerTransaction(IdleLeases idleLeases) {
         this.idleLeases = idleLeases;
@@ -50,7 +63,52 @@ final class CallerTransaction implements TransactionSynchronization {
             return false;
         }
         kept = holding;
+        if (isSuspended) {
+            startTimer();
+        }
         return true;
+    }
+
+    @Override
+    public Mono<Void> suspend() {
+        return Mono.fromRunnable(() -> setSuspended(true));
+    }
+
+    @Override
+    public Mono<Void> resume() {
+        return Mono.fromRunnable(() -> setSuspended(false));
+    }
+
+    private synchronized void setSuspended(boolean suspended) {
+        isSuspended = suspended;
+        hasSignOfLife = true;
+        if (kept != null && timer == null) {
+            startTimer();
+        }
+    }
+
+    private synchronized void startTimer() {
+        hasSignOfLife = false;
+        timer = Mono.delay(MAX_SILENCE).subscribe(tick -> endIfSilent().ifPresent(CallerTransaction::giveUp));
+    }
+
+    private synchronized Optional<Holding> endIfSilent() {
+        if (hasSignOfLife) {
+            startTimer();
+            return Optional.empty();
+        }
+        timer = null; // disposing it would cancel the task that runs this
+        return end();
+    }
+
+    private static void giveUp(Holding holding) {
+        boolean wasHeld = holding.lease().isHeld();
+        CompletableFuture<Void> unused = holding.releaseAsync();
+        if (wasHeld && !holding.lease().isHeld()) {
+            LOG.warn(
+                    "{} is released although Spring has not reported the end of its reactive transaction, which an inner one had suspended. If it was not cancelled, put @Leased on the method that begins it",
+                    holding.lease().fence());
+        }
     }
 
     @Override
@@ -62,6 +120,9 @@ final class CallerTransaction implements TransactionSynchronization {
         Optional<Holding> holding = Optional.ofNullable(kept);
         kept = null;
         isOver = true;
+        if (timer != null) {
+            timer.dispose();
+        }
         return holding;
     }
 }

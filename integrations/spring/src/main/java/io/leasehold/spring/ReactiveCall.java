@@ -118,15 +118,14 @@ final class ReactiveCall {
         private final CompletableFuture<Optional<Holding>> granted = new CompletableFuture<>();
 
         private final Consumer<LeaseHeldByOtherException> onRefusal;
-        private final boolean isBorrowed;
+        private volatile @Nullable Holding fromStore;
 
         Subscription(ContextView context) {
             transaction = transactionOf(context);
             if (transaction.isPresent()) {
                 transaction.get().idleLeases().lendTo(method.scopeOf(key), granted);
             }
-            isBorrowed = granted.isDone();
-            onRefusal = isBorrowed ? refusal -> {} : askStore().onRefusal();
+            onRefusal = granted.isDone() ? refusal -> {} : askStore().onRefusal();
         }
 
         private Admission.Asked askStore() {
@@ -140,6 +139,7 @@ final class ReactiveCall {
         private void answered(@Nullable Lease lease, @Nullable Throwable error, Runnable onEnd) {
             if (lease != null) {
                 Holding holding = new Holding(lease, onEnd);
+                fromStore = holding;
                 if (!granted.complete(Optional.of(holding))) {
                     CompletableFuture<Void> unused = holding.releaseAsync();
                 }
@@ -205,6 +205,7 @@ final class ReactiveCall {
         }
 
         private Mono<Void> release(Holding holding) {
+            boolean isBorrowed = !holding.equals(fromStore);
             boolean staysHeld = keep(transaction, holding) || isBorrowed;
             CompletableFuture<Void> released = holding.releaseAsync();
             if (staysHeld) {

@@ -7,8 +7,10 @@ import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,7 @@ import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** The lease of a reactive method lasts until the transaction has ended. */
 class ReactiveTransactionsTest {
@@ -172,5 +175,48 @@ class ReactiveTransactionsTest {
         }
         assertThat(calls.waiting(Mono.empty(), null).block(MAX_WAIT)).isNotNull();
         await().until(() -> client.held().isEmpty());
+    }
+
+    @Test
+    void parallelCallsWithTransactionsOfTheirOwnTakeTurns() {
+        manager.mayEnd.complete(null);
+        CompletableFuture<Void> hasBegun = new CompletableFuture<>();
+        CompletableFuture<Void> allWait = new CompletableFuture<>();
+        Mono<?> work = transaction.transactional(
+                Mono.fromRunnable(() -> hasBegun.complete(null)).then(Mono.fromFuture(allWait)));
+        CompletableFuture<Void> mayAsk = new CompletableFuture<>();
+        Mono<Fence> call = calls.waiting(work, null);
+        Flux<Fence> all = Flux.merge(Mono.fromFuture(mayAsk).thenMany(Flux.merge(call, call)), call);
+        CompletableFuture<Long> count = transaction.transactional(all).count().toFuture();
+        hasBegun.join();
+        mayAsk.complete(null);
+        allWait.complete(null);
+
+        assertThat(count).succeedsWithin(MAX_WAIT).isEqualTo(3L);
+    }
+
+    @Test
+    void aTransactionThatIsCancelledWhileSuspendedDoesNotKeepTheKeyForEver() {
+        Queue<Runnable> timers = new ConcurrentLinkedQueue<>();
+        Schedulers.onScheduleHook("timers", task -> {
+            timers.add(task);
+            return task;
+        });
+        try {
+            CompletableFuture<Void> hasBegun = new CompletableFuture<>();
+            Mono<?> inner = transaction.transactional(Mono.never().doOnRequest(count -> hasBegun.complete(null)));
+            Disposable call = transaction.transactional(once().then(inner)).subscribe();
+            hasBegun.join();
+            assertThat(client.held()).hasSize(1);
+            call.dispose();
+            manager.mayEnd.complete(null); // the outer rollback ends first
+
+            while (!timers.isEmpty()) {
+                timers.remove().run();
+            }
+            assertThat(client.held()).isEmpty();
+        } finally {
+            Schedulers.resetOnScheduleHook("timers");
+        }
     }
 }
