@@ -15,6 +15,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -337,6 +338,9 @@ abstract class ChildProcess implements AutoCloseable {
         private static final String READY = "ready\n";
         private static final int MAX_UNANSWERED = 3;
 
+        /** See session.sh. */
+        private static final int EXIT_WITHOUT_FIFO = 73;
+
         private final Process process;
         private final Path fifo;
         private int unanswered;
@@ -348,7 +352,10 @@ abstract class ChildProcess implements AutoCloseable {
                 return new Guard(directory.resolve("go"));
             } catch (UncheckedIOException e) {
                 Files.delete(directory);
-                throw e.getCause();
+                if (e.getCause() instanceof FileSystemException refusal) { // only then may another directory help
+                    throw refusal;
+                }
+                throw e;
             }
         }
 
@@ -360,7 +367,9 @@ abstract class ChildProcess implements AutoCloseable {
             process = start(new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT));
             try {
                 if (process.getInputStream().readNBytes(READY.length()).length < READY.length()) {
-                    throw new IOException("the guard of COMMAND did not start, or could not create its fifo");
+                    throw process.onExit().join().exitValue() == EXIT_WITHOUT_FIFO
+                            ? new FileSystemException(fifo.toString(), null, "mkfifo failed")
+                            : new IOException("the guard of COMMAND did not start");
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
