@@ -22,28 +22,39 @@ final class JobArguments {
 
     private JobArguments() {}
 
-    /** Warns of a line such as {@code exec -- sh job.sh}, which locks the key {@code sh}. A {@code --} behind the key says that it is meant. */
-    static void warnOfForgottenKey(CommandSpec ours, List<String> args, Console console) {
-        int first = 0;
-        while (first < args.size()
-                && args.get(first).startsWith("-")
-                && !args.get(first).equals(END)) {
-            first += takesValue(ours, args.get(first)) ? 2 : 1;
-        }
+    /**
+     * Warns of a line such as {@code exec -- sh job.sh}, which locks the key {@code sh}. A {@code --} behind the key says that it is meant.
+     *
+     * @return whether it has warned
+     */
+    static boolean warnOfForgottenKey(CommandSpec ours, List<String> args, Console console) {
+        int first = endOfLeadingOptions(ours, args);
         boolean followsEnd = first < args.size() && args.get(first).equals(END);
         List<String> words = args.subList(Math.min(args.size(), first + (followsEnd ? 1 : 0)), args.size());
         if (words.isEmpty()
                 || words.contains(END)
                 || !words.get(0).matches("[!-~]+")
                 || !ChildProcess.isProgram(words.get(0))) {
-            return;
+            return false;
         }
         if (followsEnd || LAUNCHER.matcher(words.get(0)).matches()) {
             console.tell(
                     "'" + words.get(0)
                             + "' is taken as KEY, but it is a program; if you have forgotten the key, write KEY -- COMMAND",
                     Map.of("warning", "KeyIsProgram"));
+            return true;
         }
+        return false;
+    }
+
+    private static int endOfLeadingOptions(CommandSpec ours, List<String> args) {
+        int first = 0;
+        while (first < args.size()
+                && args.get(first).startsWith("-")
+                && !args.get(first).equals(END)) {
+            first += takesValue(ours, args.get(first)) ? 2 : 1;
+        }
+        return first;
     }
 
     /**
@@ -79,10 +90,15 @@ final class JobArguments {
         return args;
     }
 
-    /** The words before COMMAND that look like options, without the values of ours. */
+    /**
+     * The words before COMMAND that look like options, without the values of ours. In a line without {@code --}, such as {@code rsync -e ssh}, those
+     * behind KEY may be the job's. There only {@code -c} counts, as it does for flock.
+     */
     static List<String> optionsBeforeCommand(CommandSpec ours, List<String> args) {
+        int surelyOurs = args.contains(END) ? args.indexOf(END) : endOfLeadingOptions(ours, args);
         return IntStream.range(0, startOfCommand(ours, args))
                 .takeWhile(i -> !args.get(i).equals(END))
+                .filter(i -> i < surelyOurs || args.get(i).matches("-c|--command"))
                 .filter(i -> i == 0 || !takesValue(ours, args.get(i - 1)))
                 .mapToObj(args::get)
                 .filter(word -> word.startsWith("-"))

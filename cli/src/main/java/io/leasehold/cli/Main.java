@@ -113,10 +113,11 @@ public final class Main {
             CommandLine one = command(named, console).setCommandName("leasehold " + named);
             List<String> rest = List.of(args).subList(1, args.length);
             if (WITH_JOB.contains(named)) {
-                FlockOptions.refuse(one, JobArguments.optionsBeforeCommand(one.getCommandSpec(), rest));
                 OrphanReaper.startIfInit(console);
-                if (!named.equals("gate")) {
-                    JobArguments.warnOfForgottenKey(one.getCommandSpec(), rest, console);
+                boolean mayLackKey =
+                        !named.equals("gate") && JobArguments.warnOfForgottenKey(one.getCommandSpec(), rest, console);
+                if (!mayLackKey) {
+                    FlockOptions.refuse(one, JobArguments.optionsBeforeCommand(one.getCommandSpec(), rest));
                 }
                 rest = JobArguments.separate(one.getCommandSpec(), rest, console);
                 console.chooseFormat(rest);

@@ -80,4 +80,16 @@ class JobArgumentsTest {
         assertThat(JobArguments.optionsBeforeCommand(exec, List.of(typed.split(" "))))
                 .isEmpty();
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "exec sh -c job, forgotten the key",
+        "elect sh -e job, forgotten the key",
+        "exec rsync -e ssh a b, Unknown option"
+    })
+    void aForgottenKeyIsNotBlamedOnFlock(String typed, String cause) {
+        Invocation result = Invocation.of(typed.split(" ", -1));
+        assertThat(result.exitCode()).isEqualTo(64);
+        assertThat(result.err()).contains(cause).doesNotContain("flock");
+    }
 }
