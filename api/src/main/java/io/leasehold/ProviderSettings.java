@@ -118,6 +118,10 @@ public final class ProviderSettings {
         String hosts = parts.group("hosts");
         String settings = parts.group("settings");
         if (uri.indexOf('@', parts.start("path")) >= 0) { // first: what was read as a host may be half a password
+            if (uri.lastIndexOf(':', uri.lastIndexOf('@')) == parts.end("scheme")) { // a password would follow a colon
+                throw new IllegalArgumentException(
+                        "a provider URI has a '@' behind its hosts; write it as %40 there, and a '/' or '?' in credentials as %2F or %3F");
+            }
             throw new IllegalArgumentException(
                     "a provider URI has a '@' behind its hosts, probably because its password has a '/' or '?';"
                             + " percent-encode '/', '?' and '%' in credentials as %2F, %3F and %25, and any other '@' as %40");

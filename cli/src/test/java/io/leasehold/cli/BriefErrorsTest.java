@@ -77,4 +77,13 @@ class BriefErrorsTest {
                 .withMessageContainingAll("password", "%2F")
                 .withMessageNotContaining("hunter2");
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file:///var/jenkins/job@2/leases", "s3://bucket/ann@example.com"})
+    void anAtSignInAPathIsNotBlamedOnAPassword(String uri) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ProviderSettings.parse(uri))
+                .withMessageContaining("%40")
+                .withMessageNotContaining("password");
+    }
 }
