@@ -6,6 +6,7 @@ import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
@@ -321,12 +322,26 @@ final class ExecCommands {
                             .holder(holder)
                             .keepLeasesAtShutdown()
                             .open()) {
+                if (timeout.equals(Arguments.FOREVER)) {
+                    warnIfUnavailable(client);
+                }
                 Lease lease = acquire(client, timeout);
                 onAcquired.accept(lease);
                 return runWhileHeld(signals, child, lease);
             } catch (InterruptedException e) {
                 signals.throwIfReceived();
                 throw e;
+            }
+        }
+
+        /** A wait without a limit never ends with the store's error, so a missing permission would look like a busy key. */
+        private void warnIfUnavailable(LeaseClient client) throws InterruptedException {
+            try {
+                var unused = client.inspect(key);
+            } catch (LeaseUnavailableException e) {
+                console.tell("waiting for the store: " + e.getMessage(), Map.of("warning", "StoreUnavailable"));
+            } catch (LeaseException e) {
+                // the acquisition decides what any other error means
             }
         }
 

@@ -74,4 +74,17 @@ class LogOnServersTest {
                     .doesNotContain("does not answer");
         }
     }
+
+    @Test
+    void aCandidateNamesAMissingPermissionWithoutALogAndKeepsWaiting() {
+        try (RunningServer redis = new RedisLauncher(directory)
+                        .options("--user", "app on >secret ~* &* +@all -@scripting")
+                        .start();
+                RunningCommand command = RunningCommand.start(
+                        directory, "elect", "--provider", redis.uri().replace("//", "//app:secret@"), "k", "true")) {
+            await().atMost(Duration.ofMinutes(1)).until(() -> command.err().contains("NOPERM") || !command.isAlive());
+            assertThat(command.err()).containsOnlyOnce("needs +evalsha");
+            assertThat(command.isAlive()).isTrue();
+        }
+    }
 }
