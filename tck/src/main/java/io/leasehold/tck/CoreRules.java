@@ -341,8 +341,10 @@ interface CoreRules {
     default void r15_1_randomRunsKeepThePromises(Kit kit) {
         int seeds = Integer.getInteger("leasehold.tck.seeds", kit.times(50, 3));
         List<HistorySummary> summaries = new ArrayList<>(randomRuns(kit, seeds));
-        // a few runs may show no late write
-        while (sum(summaries, HistorySummary::staleRefused) == 0 && summaries.size() < 10 * seeds) {
+        // a few runs may show no late write, or too few takeovers
+        while ((sum(summaries, HistorySummary::staleRefused) == 0
+                        || sum(summaries, HistorySummary::takeovers) < summaries.size() / 3)
+                && summaries.size() < 10 * seeds) {
             summaries.add(RandomRun.requireNoViolation(kit, kit.seed() + summaries.size()));
         }
         int runs = summaries.size();
