@@ -47,6 +47,8 @@ final class Builds {
 
     private static final Set<ClientCode> BEFORE_FOURTH_RELEASE = ConcurrentHashMap.newKeySet();
 
+    private static final Set<RecipeCode> OF_THIRD_RELEASE = ConcurrentHashMap.newKeySet();
+
     private Builds() {}
 
     /** Today's code with one passage replaced. White space does not count. */
@@ -96,7 +98,12 @@ final class Builds {
 
     /** The recipes of a commit, for today's client. */
     static RecipeCode releasedRecipes(String commit, Path directory) throws IOException, InterruptedException {
-        return load(checkOut(commit, RECIPES, directory), directory, RECIPES, SimulatedRecipes.class, RecipeCode.class);
+        List<Path> sources = checkOut(commit, RECIPES, directory);
+        RecipeCode code = load(sources, directory, RECIPES, SimulatedRecipes.class, RecipeCode.class);
+        if (commit.startsWith(THIRD_RELEASE)) {
+            OF_THIRD_RELEASE.add(code);
+        }
+        return code;
     }
 
     private static List<Path> checkOut(String commit, Pattern classes, Path directory)
@@ -125,6 +132,11 @@ final class Builds {
 
     static boolean isBeforeThirdRelease(ClientCode code) {
         return BEFORE_THIRD_RELEASE.contains(code);
+    }
+
+    /** After a pause, a worker of the third release can call {@code onAssigned} with a lost lease, whoever runs beside it. */
+    static boolean assignsLostPartitions(RecipeCode code) {
+        return OF_THIRD_RELEASE.contains(code);
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

@@ -44,6 +44,8 @@ class RecipeSimulationTest {
             2,
             Control.BLOCK_CLOSED_WITHOUT_RAISING_ITS_SEATS,
             2,
+            Control.LOST_PARTITION_ASSIGNED,
+            134,
             Control.NOBODY_WATCHES_THE_NEXT_WORKER,
             7);
 
@@ -119,6 +121,12 @@ class RecipeSimulationTest {
                 "internal/partitions/PartitionWork",
                 "listener.onRevoked(partition, lease);",
                 "lease.close(); listener.onRevoked(partition, lease);"),
+        LOST_PARTITION_ASSIGNED(
+                Recipe.PARTITIONS,
+                Check.TWO_HOLDERS,
+                "internal/partitions/Assignments",
+                "if (!assignment.lease.isHeld()) {",
+                "if (false) {"),
         LOSS_TOLD_BY_THE_NEXT_ROUND(
                 Recipe.PARTITIONS,
                 Check.UNNOTICED,
@@ -219,7 +227,8 @@ class RecipeSimulationTest {
     /** In this seed, a worker is paused while its callback waits behind another one. */
     @Test
     void noWorkBeginsOnAPartitionThatIsLostAlready() {
-        assertThat(play(Recipe.PARTITIONS, 710_005, new SimulatedRecipes(), recipes -> {}).failures)
+        long seed = LIKELY_SEEDS.get(Control.LOST_PARTITION_ASSIGNED);
+        assertThat(play(Recipe.PARTITIONS, seed, new SimulatedRecipes(), recipes -> {}).failures)
                 .isEmpty();
     }
 
