@@ -66,7 +66,7 @@
         <test.argLine>-Xms512m -Xmx2g -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
       </properties>
     </profile>
-    <!-- From Java 24 on, the simulation runs on virtual threads, which is several times faster. ./verify rest names such a JVM if there is one. -->
+    <!-- From Java 24 on, the simulation runs on virtual threads, which is several times faster. The steps rest and simulation name such a JVM if there is one. -->
     <profile>
       <id>simulation-jvm</id>
       <activation>
