@@ -94,9 +94,11 @@ final class Progress {
         waits.remove(application);
     }
 
-    /** The places in a queue that a failover has brought back may be those of attempts that are over. */
+    /** The lease and the places in the queue that a failover has brought back may be those of attempts that are over. */
     void wentBack() {
-        world.server.record(World.KEY).queue().forEach(waiter -> lost.add(waiter.leaseId()));
+        LeaseRecord record = world.server.record(World.KEY);
+        record.leaseId().filter(id -> inUse == null || !id.equals(lastGranted)).ifPresent(lost::add);
+        record.queue().forEach(waiter -> lost.add(waiter.leaseId()));
     }
 
     boolean wasDisturbedSince(double time) {

@@ -35,6 +35,7 @@ final class Server {
     private long startMicros;
     private long clockOffsetMicros;
     private long highestMicros;
+    private long highestLostGeneration;
     private long agesFromMicros;
     private int stepsBack;
     private double downUntil = -1;
@@ -104,6 +105,11 @@ final class Server {
     /** Whether the clock has shown a later time before. If writes are lost then, tokens can repeat, as the guarantees say. */
     boolean isClockBehind() {
         return micros() < highestMicros;
+    }
+
+    /** How far the clock can be set back before it is behind a token that was lost. Then tokens can repeat, too. */
+    double secondsSinceLostToken() {
+        return Math.max(0, (micros() - highestLostGeneration - 1) / 1e6);
     }
 
     /** Another server, whose clock differs by so many seconds, takes these writes. Then this one is the primary again. */
@@ -275,7 +281,11 @@ final class Server {
         Set<String> keys = new LinkedHashSet<>();
         while (!recent.isEmpty() && recent.getLast().at() > world.time.now() - lost) {
             Undo undo = recent.removeLast();
+            long generation = record(undo.key()).generation();
             put(undo.key(), undo.before());
+            if (generation > record(undo.key()).generation()) {
+                highestLostGeneration = Math.max(highestLostGeneration, generation);
+            }
             keys.add(undo.key());
         }
         recent.clear();
