@@ -71,7 +71,8 @@ enum Fault {
         holder.node.machine.stepWallClock(seconds);
         if (world.scenario.grantsIfIdle) {
             world.count("steps of the server's clock");
-            world.server.stepClock(Math.max(seconds / 1_800 * world.scenario.ttl, -world.server.secondsSinceLostToken()));
+            world.server.stepClock(
+                    Math.max(seconds / 1_800 * world.scenario.ttl, -world.server.secondsSinceLostToken()));
             world.progress.disturb(
                     3 * world.scenario.expiry()); // ages are too short, so newcomers wait for a whole ttl
         }
