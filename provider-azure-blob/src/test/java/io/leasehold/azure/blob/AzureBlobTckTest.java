@@ -31,4 +31,10 @@ class AzureBlobTckTest extends ParallelLeaseProviderTck {
     protected LeaseProviderFixture newFixture() {
         return new AzureBlobFixture(azurite, azurite.newProxy());
     }
+
+    /** Azurite serves all requests on one thread. It is overloaded while other processors are idle, which the TCK takes for room for more tests. */
+    @Override
+    protected int maxParallelTests() {
+        return 3;
+    }
 }
