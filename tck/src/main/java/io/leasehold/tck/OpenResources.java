@@ -40,7 +40,6 @@ record OpenResources(Set<Thread> threads, int files, int timers) {
 
     static OpenResources now(KitTime time) {
         Set<Thread> threads = allThreads()
-                .filter(Thread::isAlive)
                 .filter(thread -> !runsTests(thread))
                 .filter(thread -> !thread.getClass().getName().equals(CARRIER))
                 .filter(thread -> NOT_OURS.stream().noneMatch(thread.getName()::startsWith))
@@ -71,8 +70,10 @@ record OpenResources(Set<Thread> threads, int files, int timers) {
 
     /** The names of threads that were not there at this moment, and that do not end in time. */
     List<String> threadsLeft(Duration timeout, List<String> shared) {
-        KitTime.real().passUntil(timeout, () -> threadsLeft(shared).isEmpty());
-        return threadsLeft(shared);
+        // Another sample after an empty one could meet a thread that has just begun, and has had no time to end.
+        boolean haveEnded =
+                KitTime.real().passUntil(timeout, () -> threadsLeft(shared).isEmpty());
+        return haveEnded ? List.of() : threadsLeft(shared);
     }
 
     private List<String> threadsLeft(List<String> shared) {
