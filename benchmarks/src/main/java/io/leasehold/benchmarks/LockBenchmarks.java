@@ -66,6 +66,7 @@ record LockBenchmarks(Sampler sampler) {
         if (run.isOfFreeKeysOnly()) {
             return;
         }
+        run.measure("warm-up with waiters", () -> waiters.warmUp(libraries));
         run.measure("hand-over to one waiter", () -> waiters.handOver(libraries));
         run.measure("16 clients, one key", () -> waiters.contendedKey(libraries));
         // last: after its abandoned waiters, a waiter of jetcd can miss its turn
@@ -113,8 +114,7 @@ record LockBenchmarks(Sampler sampler) {
         return warmUp(new Rounds(1, AFTER_COMPILING, 1), contenders, LONG_COMPILING, LockBenchmarks::sameKeyRound);
     }
 
-    private List<Figure> warmUp(Rounds rounds, List<Contender> contenders, Duration limit, Round round)
-            throws Exception {
+    List<Figure> warmUp(Rounds rounds, List<Contender> contenders, Duration limit, Round round) throws Exception {
         if (!sampler.quick() && !rounds.repeatUntilCompiled(contenders, limit, round)) {
             sampler.onUnstable().accept("the JIT compiler, after a warm-up of " + Durations.text(limit));
         }

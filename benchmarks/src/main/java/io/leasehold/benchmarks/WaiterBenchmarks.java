@@ -20,6 +20,23 @@ record WaiterBenchmarks(Sampler sampler) {
 
     private static final int WAITERS = 200;
 
+    private static final Duration COMPILING = Duration.ofSeconds(20);
+
+    /**
+     * Runs the code for queues and notifications, which free keys do not reach, until the JIT compiler is idle. Six threads share four clients, so some
+     * wait behind a thread of their own client. Returns no figures.
+     */
+    List<Figure> warmUp(List<Contender> all) throws Exception {
+        Rounds rounds = new Rounds(4, new WarmUp(1, 1), 1);
+        return new LockBenchmarks(sampler).warmUp(rounds, waiting(all), COMPILING, (contender, clients, prefix) -> {
+            try (Contention contention = new Contention(clients, 6)) {
+                TimeUnit.SECONDS.sleep(1);
+                contention.finish();
+            }
+            return List.of();
+        });
+    }
+
     /** 200 threads of several clients wait for one key. Then each takes it once. */
     List<Figure> crowd(List<Contender> all) throws Exception {
         return crowd(all, sampler.pick(Duration.ofMillis(500), Duration.ofMillis(1_500)));
@@ -46,23 +63,20 @@ record WaiterBenchmarks(Sampler sampler) {
         });
     }
 
-    /** 16 clients want the same key all the time. Each releases the key as soon as it has it. */
+    /**
+     * 16 clients want the same key all the time. Each releases the key as soon as it has it. Grants count from when each client has had one: on a slow
+     * store, that can take longer than the time that is measured.
+     */
     List<Figure> contendedKey(List<Contender> all) throws Exception {
-        Duration span = sampler.pick(Duration.ofMillis(400), Duration.ofSeconds(1));
+        Duration span = sampler.pick(Duration.ofMillis(400), Duration.ofSeconds(2));
         int count = sampler.pick(4, 16);
-        return new Rounds(count, new WarmUp(1, 2), 3).measure(sampler, waiting(all), (contender, clients, prefix) -> {
-            String key = LockBenchmarks.newKey();
-            HandOvers handOvers = new HandOvers(count);
-            long start = System.nanoTime();
-            try (Callers callers = new Callers(count, client -> {
-                while (System.nanoTime() - start < span.toNanos()) {
-                    Held held = clients.get(client).acquire(key);
-                    handOvers.granted(client);
-                    held.release();
-                }
-            })) {
-                callers.await(span.plus(span.dividedBy(4)));
+        return new Rounds(count, new WarmUp(1, 1), 3).measure(sampler, waiting(all), (contender, clients, prefix) -> {
+            try (Contention contention = new Contention(clients, count)) {
+                contention.awaitTurnOfEach(span.multipliedBy(2));
+                long start = System.nanoTime();
+                HandOvers handOvers = contention.countFor(span);
                 double perSecond = Math.max(1, handOvers.count()) * 1e9 / (System.nanoTime() - start);
+                contention.finish();
                 String name = count + " clients, one key: ";
                 return List.of(
                         new Sample(name + "hand-overs", "hand-overs/s", perSecond),
