@@ -83,21 +83,24 @@ final class Admission {
                 && jobs.getOrDefault(method.key().text(), Set.of()).size() <= 1;
     }
 
+    /** What a call asks for. {@code validation} runs if the key is refused, and throws what tells the caller more than that. */
+    record Request(LeasedMethod method, String key, Runnable validation) {}
+
     /** Blocks. Empty if the method is skipped. */
-    Optional<Lease> admit(LeasedMethod method, String key, Optional<Firing> firing) throws InterruptedException {
-        Call call = new Call(method, key);
+    Optional<Lease> admit(Request request, Optional<Firing> firing) throws InterruptedException {
+        Call call = new Call(request);
         try {
             return firing.isPresent()
                     ? call.acquireFor(firing.get())
-                    : Optional.of(call.acquire(call.spec(), method.waitFor()));
+                    : Optional.of(call.acquire(call.spec(), request.method().waitFor()));
         } catch (LeaseHeldByOtherException e) {
             return call.refused(e, firing.isPresent());
         }
     }
 
     /** As {@link #admit} for a call that is no firing. Cancelling the future ends the wait. */
-    Asked admitLater(LeasedMethod method, String key) {
-        Call call = new Call(method, key);
+    Asked admitLater(Request request) {
+        Call call = new Call(request);
         return new Asked(call.acquireAsync(), refusal -> call.refused(refusal, false));
     }
 
@@ -107,11 +110,13 @@ final class Admission {
     private final class Call {
         private final LeasedMethod method;
         private final String key;
+        private final Runnable validation;
         private boolean isFiring;
 
-        private Call(LeasedMethod method, String key) {
-            this.method = method;
-            this.key = key;
+        private Call(Request request) {
+            this.method = request.method();
+            this.key = request.key();
+            this.validation = request.validation();
         }
 
         /** Its name is the same on all instances. */
@@ -123,12 +128,21 @@ final class Admission {
 
         /** A cron job waits for another scheduled job, and knows it by the attributes. */
         private LeaseSpec spec() {
-            LeaseSpec spec = method.spec(specs.get().of(key));
+            LeaseSpec spec = method.spec(defaults());
             spec = spec.atMostFor().or(() -> atMostFor).map(spec::atMostFor).orElse(spec);
             spec = method.isShortLived() && !isFiring ? spec.shortLived() : spec;
             return method.hasPeriod() && !client.get().isLockService()
                     ? spec.attributes(job(spec).build().spec().attributes())
                     : spec;
+        }
+
+        private LeaseSpec defaults() {
+            try {
+                return specs.get().of(key);
+            } catch (IllegalArgumentException e) { // such as a key that is empty or too long
+                validation.run();
+                throw e;
+            }
         }
 
         private Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
@@ -165,6 +179,7 @@ final class Admission {
         }
 
         private Optional<Lease> refused(LeaseHeldByOtherException refusal, boolean isFiring) {
+            validation.run();
             if (!method.skipsIfTaken(isFiring)) {
                 throw refusal;
             }

@@ -1,5 +1,7 @@
 package io.leasehold.spring;
 
+import io.leasehold.LeaseLostException;
+import io.leasehold.LossReason;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -22,7 +24,14 @@ final class CallerTransaction implements TransactionSynchronization {
     private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
 
     private final IdleLeases idleLeases;
+
+    /** The lease without which the transaction may not commit. */
+    private @Nullable Holding needed;
+
+    /** That lease, while this is one of its users. */
     private @Nullable Holding kept;
+
+    private boolean isCommitting;
     private boolean isOver;
     private boolean isSuspended;
     private boolean hasSignOfLife;
@@ -37,6 +46,23 @@ final class CallerTransaction implements TransactionSynchronization {
         return subscriber
                 .<TransactionContext>getOrEmpty(TransactionContext.class)
                 .map(CallerTransaction::register);
+    }
+
+    static boolean isActive(ContextView subscriber) {
+        return subscriber
+                .<TransactionContext>getOrEmpty(TransactionContext.class)
+                .filter(TransactionContext::isActualTransactionActive)
+                .isPresent();
+    }
+
+    /** Lets the subscriber's transaction become a user of the lease when its commit begins. False if it has none. */
+    static boolean keepDuringCommit(ContextView subscriber, Holding holding) {
+        return join(subscriber).map(transaction -> transaction.need(holding)).orElse(false);
+    }
+
+    private synchronized boolean need(Holding holding) {
+        needed = holding;
+        return !isOver;
     }
 
     private static CallerTransaction register(TransactionContext context) {
@@ -62,6 +88,7 @@ final class CallerTransaction implements TransactionSynchronization {
         if (isOver || !holding.tryRetain()) {
             return false;
         }
+        needed = holding;
         kept = holding;
         if (isSuspended) {
             startTimer();
@@ -93,7 +120,9 @@ final class CallerTransaction implements TransactionSynchronization {
     }
 
     private synchronized Optional<Holding> endIfSilent() {
-        if (hasSignOfLife) {
+        if (isCommitting || isOver) { // Spring always reports the end of a commit
+            return Optional.empty();
+        } else if (hasSignOfLife) {
             startTimer();
             return Optional.empty();
         }
@@ -106,9 +135,27 @@ final class CallerTransaction implements TransactionSynchronization {
         CompletableFuture<Void> unused = holding.releaseAsync();
         if (wasHeld && !holding.lease().isHeld()) {
             LOG.warn(
-                    "{} is released although Spring has not reported the end of its reactive transaction, which an inner one had suspended. If it was not cancelled, put @Leased on the method that begins it",
+                    "{} is released although Spring has not reported the end of its reactive transaction, which an inner one had suspended. That transaction can no longer commit. If it was not cancelled, put @Leased on the method that begins it",
                     holding.lease().fence());
         }
+    }
+
+    /** Spring rolls the transaction back if this fails. */
+    @Override
+    public Mono<Void> beforeCommit(boolean readOnly) {
+        return Mono.fromRunnable(this::beginCommit);
+    }
+
+    private synchronized void beginCommit() {
+        isCommitting = true;
+        if (needed != null && kept == null && !needed.tryRetain()) {
+            throw new LeaseLostException(
+                    needed.lease().fence(),
+                    LossReason.RESIGNED,
+                    "it was released before the commit of its reactive transaction, which is rolled back."
+                            + " Put @Leased on the method that begins the transaction");
+        }
+        kept = needed;
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.leasehold.spring;
 
 import io.leasehold.Lease;
+import io.leasehold.LeaseLostException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -14,6 +16,8 @@ final class Holding {
     private final Lease lease;
     private final Runnable onClosed;
     private final AtomicInteger users = new AtomicInteger(1);
+    private volatile boolean isAtCheck;
+    private volatile boolean hasWorked;
 
     /** The caller is the first user. */
     Holding(Lease lease, Runnable onClosed) {
@@ -23,6 +27,20 @@ final class Holding {
 
     Lease lease() {
         return lease;
+    }
+
+    /** A permission or a validator is about to decide on a call. */
+    void checkBegins() {
+        isAtCheck = true;
+    }
+
+    void checkPassed() {
+        isAtCheck = false;
+    }
+
+    /** From now on, the minimum hold applies, whatever becomes of further calls under this lease. */
+    void workBegins() {
+        hasWorked = true;
     }
 
     /** Only for somebody who is a user already. */
@@ -38,6 +56,7 @@ final class Holding {
     void release() {
         if (users.decrementAndGet() == 0) {
             try {
+                dropHoldIfRejected();
                 lease.close();
             } finally {
                 onClosed.run();
@@ -50,6 +69,7 @@ final class Holding {
         if (users.decrementAndGet() > 0) {
             return CompletableFuture.completedFuture(null);
         }
+        dropHoldIfRejected();
         return lease.releaseAsync()
                 .exceptionally(error -> {
                     LOG.warn(
@@ -60,5 +80,16 @@ final class Holding {
                 })
                 .thenRun(onClosed)
                 .copy(); // an action does not run if somebody has cancelled its stage before
+    }
+
+    /** Waits for the release, because a corrected call in the same transaction gets the same lease, and needs the hold. */
+    private void dropHoldIfRejected() {
+        if (isAtCheck && !hasWorked) {
+            try {
+                lease.holdAtLeastFor(Duration.ZERO);
+            } catch (LeaseLostException | UnsupportedOperationException e) {
+                LOG.debug("the minimum hold of {} cannot be changed", lease.fence(), e);
+            }
+        }
     }
 }

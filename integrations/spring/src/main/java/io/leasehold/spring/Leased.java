@@ -21,6 +21,10 @@ import org.springframework.aot.hint.annotation.Reflective;
  * <p><b>If another instance holds the key</b>, a method that returns nothing is skipped, and a {@link LeaseSkippedEvent} is published. Any other method
  * throws {@link io.leasehold.LeaseHeldByOtherException}. {@link #ifTaken()} changes that.
  *
+ * <p><b>A listener of JMS, Kafka, RabbitMQ, SQS or Pulsar</b> waits for its key instead, also through an outage of the store, because its broker would
+ * acknowledge a skipped message. It throws if its own {@link #waitFor()} ends. With {@link #ifTaken()}, {@link #atLeastFor()} or {@code @Scheduled}, it
+ * behaves like any other method.
+ *
  * <p><b>Once per scheduled run.</b> If the method has {@code @Scheduled(cron = ...)}, one instance does each run, however short the job is. The same
  * holds for a cron schedule that is made in code, if the method may be skipped and does not wait.
  * The clocks of the instances may differ by a minute. With {@code fixedRate} and {@code fixedDelay}, each instance has a schedule of its own; then
@@ -33,8 +37,8 @@ import org.springframework.aot.hint.annotation.Reflective;
  * {@link io.leasehold.Lease} and {@link io.leasehold.Fence} are filled in, whatever the caller passes. A call on a thread that works
  * under a lease of the same key needs no other one.
  *
- * <p><b>Other annotations.</b> A call that Spring Security denies, or whose arguments are invalid, takes no key. Transactions, retries and caching run
- * inside the lease.
+ * <p><b>Other annotations.</b> Permissions, validation, transactions, retries, caching and aspects run inside the lease. A permission that no aspect
+ * precedes is also tried before it, so that a denied call takes no key. A call that is denied or invalid leaves no minimum hold.
  *
  * <p><b>If the thread is interrupted</b> while it asks for the key, the method does not run. The call throws {@link InterruptedException} if the method
  * may throw that. Otherwise it throws {@link IllegalStateException}, and the thread stays interrupted.
@@ -78,7 +82,7 @@ public @interface Leased {
     /**
      * How long to wait for the key, such as {@code 30s} or {@code PT30S}. Not for cron jobs.
      *
-     * @return does not wait if empty
+     * @return if empty, a broker's listener waits without a limit, and any other method does not wait
      */
     String waitFor() default "";
 
@@ -127,7 +131,7 @@ public @interface Leased {
 
     /** What a call does if somebody else has the key. A scheduled run that another instance does is always skipped. */
     enum IfTaken {
-        /** Skips a cron job and a method that returns nothing, and throws for any other. */
+        /** Skips a cron job and a method that returns nothing, and throws for any other. A broker's listener waits, and then throws. */
         DEFAULT,
         /** Skips the method. The call returns null, zero, false, or what is empty: an {@code Optional}, a future, a {@code Mono} or a {@code Flux}. */
         SKIP,

@@ -32,17 +32,22 @@ final class LeasedInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         LeasedMethod method = methods.apply(call);
-        Supplier<String> key = keyOf(call, method);
-        return AdviceChain.after(this, call).authorize(inside -> {
-            Optional<RuntimeException> violation = method.constrainsItsLease() ? Optional.empty() : inside.violation();
-            if (method.kind() != LeasedMethod.Kind.BLOCKING) {
-                return violation.isPresent()
-                        ? ReactiveCall.failure(method, violation.get())
-                        : new ReactiveCall(inside, method, key.get(), admission, () -> calls.begin()::end).publisher();
-            } else if (violation.isPresent()) {
-                throw violation.get();
+        AdviceChain advice = AdviceChain.after(this, call);
+        OutsideChecks checks = new OutsideChecks(advice, method);
+        Supplier<String> keyOfCall = keyOf(call, method);
+        return checks.authorizeAhead(isAuthorized -> {
+            String key;
+            try {
+                key = keyOfCall.get();
+            } catch (RuntimeException e) {
+                return failWithoutKey(method, isAuthorized ? checks::validateCallWithoutKey : () -> {}, e);
             }
-            return invokeBlocking(inside.invocation(), method, key.get());
+            // a validator may use up a code or reveal data, so it never runs for a caller who might be denied
+            Admission.Request request =
+                    new Admission.Request(method, key, isAuthorized ? checks::validateRefusedCall : () -> {});
+            return method.kind() == LeasedMethod.Kind.BLOCKING
+                    ? invokeBlocking(call, advice, request)
+                    : new ReactiveCall(advice, request, admission, () -> calls.begin()::end).publisher();
         });
     }
 
@@ -58,11 +63,26 @@ final class LeasedInterceptor implements MethodInterceptor {
         }
     }
 
-    private @Nullable Object invokeBlocking(MethodInvocation call, LeasedMethod method, String key) throws Throwable {
+    private static Object failWithoutKey(LeasedMethod method, Runnable validation, RuntimeException noKey) {
+        try {
+            validation.run();
+        } catch (RuntimeException violation) {
+            if (method.kind() == LeasedMethod.Kind.BLOCKING) {
+                throw violation;
+            }
+            return ReactiveCall.failure(method, violation);
+        }
+        throw noKey;
+    }
+
+    private @Nullable Object invokeBlocking(MethodInvocation call, AdviceChain advice, Admission.Request request)
+            throws Throwable {
+        LeasedMethod method = request.method();
+        String key = request.key();
         Optional<LeaseScope.Own> own = LeaseScope.own(method.scopeOf(key));
         if (own.isPresent() && own.get().tryRetain()) {
             try {
-                return proceed(call, method, own.get().lease(), own.get().holding());
+                return proceed(advice, method, own.get().lease(), own.get().holding());
             } finally {
                 own.get().holding().ifPresent(Holding::release);
             }
@@ -71,7 +91,7 @@ final class LeasedInterceptor implements MethodInterceptor {
         RunningCalls.Call running = calls.begin();
         Optional<Lease> lease = Optional.empty();
         try {
-            lease = admission.admit(method, key, method.firing());
+            lease = admission.admit(request, method.firing());
         } catch (InterruptedException e) {
             if (passesInterruptedException(call)) {
                 throw e;
@@ -86,7 +106,7 @@ final class LeasedInterceptor implements MethodInterceptor {
                 running.end();
             }
         }
-        return lease.isPresent() ? run(call, method, lease.get(), running) : method.nothing();
+        return lease.isPresent() ? run(advice, method, lease.get(), running) : method.nothing();
     }
 
     /** A proxy wraps a checked exception that the method does not declare, unless it extends a class of Kotlin. */
@@ -101,15 +121,15 @@ final class LeasedInterceptor implements MethodInterceptor {
         calls.afterAll(callback);
     }
 
-    private static @Nullable Object run(
-            MethodInvocation call, LeasedMethod method, Lease lease, RunningCalls.Call running) throws Throwable {
+    private static @Nullable Object run(AdviceChain advice, LeasedMethod method, Lease lease, RunningCalls.Call running)
+            throws Throwable {
         Holding holding = new Holding(lease, running::end);
         running.enterMethod(lease);
         try (Worker worker = new Worker()) {
             if (method.mayBeInterrupted()) {
                 lease.ended().thenAccept(reason -> worker.interrupt());
             }
-            return proceed(call, method, lease, Optional.of(holding));
+            return proceed(advice, method, lease, Optional.of(holding));
         } catch (Throwable e) {
             if (lease.state() != LeaseState.LOST) {
                 throw e;
@@ -124,7 +144,8 @@ final class LeasedInterceptor implements MethodInterceptor {
     }
 
     private static @Nullable Object proceed(
-            MethodInvocation call, LeasedMethod method, Lease lease, Optional<Holding> holding) throws Throwable {
+            AdviceChain advice, LeasedMethod method, Lease lease, Optional<Holding> holding) throws Throwable {
+        MethodInvocation call = advice.invocation(holding, MethodInvocation::proceed);
         method.pass(lease, call.getArguments());
         Runnable leave = LeaseScope.enter(lease, holding);
         try {

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodParameter;
@@ -37,6 +38,8 @@ final class LeasedMethod {
     private static final String FLUX = "reactor.core.publisher.Flux";
     private static final String KOTLIN_FLOW = "kotlinx.coroutines.flow.Flow";
 
+    private static final Duration WITHOUT_LIMIT = Duration.ofDays(36_500);
+
     /** How the method does its work. To an interceptor, a {@code suspend} function returns a Mono or a Flux. */
     enum Kind {
         BLOCKING,
@@ -45,6 +48,7 @@ final class LeasedMethod {
     }
 
     private final Method method;
+    private final BeanFactory beans;
     private final Kind kind;
     private final KeyExpression key;
     private final int permits;
@@ -54,6 +58,10 @@ final class LeasedMethod {
     private final Optional<Duration> atMostFor;
     private final Optional<Duration> ttl;
     private final Leased.IfTaken ifTaken;
+
+    /** A broker acknowledges a message that is skipped, and soon gives up one that fails. */
+    private final boolean isWaitingListener;
+
     private final boolean interrupt;
     private final boolean isShortLived;
     private final boolean constrainsItsLease;
@@ -68,6 +76,7 @@ final class LeasedMethod {
      */
     LeasedMethod(Method method, ConfigurableBeanFactory beans) {
         this.method = method;
+        this.beans = beans;
         requireInterceptable();
         this.kind = kindOf(method);
         Leased leased = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, Leased.class));
@@ -97,6 +106,10 @@ final class LeasedMethod {
                         .isPresent("jakarta.validation.Constraint"));
         Set<Scheduled> schedules =
                 AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
+        this.isWaitingListener = EntryPoints.isBrokerListener(method)
+                && ifTaken == Leased.IfTaken.DEFAULT
+                && atLeastFor.isEmpty()
+                && schedules.isEmpty();
         this.crons =
                 schedules.stream().filter(schedule -> isCron(schedule, beans)).count();
         this.hasPeriod = schedules.stream().anyMatch(schedule -> schedule.cron().isEmpty());
@@ -201,6 +214,10 @@ final class LeasedMethod {
         return method;
     }
 
+    BeanFactory beans() {
+        return beans;
+    }
+
     Kind kind() {
         return kind;
     }
@@ -235,7 +252,7 @@ final class LeasedMethod {
     }
 
     Duration waitFor() {
-        return waitFor.orElse(Duration.ZERO);
+        return waitFor.orElse(isWaitingListener ? WITHOUT_LIMIT : Duration.ZERO);
     }
 
     boolean mayBeInterrupted() {
@@ -267,6 +284,14 @@ final class LeasedMethod {
         return atLeastFor.isPresent();
     }
 
+    boolean throwsWithoutWaitFor() {
+        return ifTaken == Leased.IfTaken.THROW && waitFor.isEmpty();
+    }
+
+    boolean skipsByDefault() {
+        return ifTaken == Leased.IfTaken.DEFAULT && skipsIfTaken(false);
+    }
+
     /** Whether somebody may rely on the call of this thread, and has not asked that it be skipped. */
     boolean isSkippedUnasked() {
         // a reactive call learns of its refusal on another thread than the scheduler's
@@ -289,7 +314,7 @@ final class LeasedMethod {
         return switch (ifTaken) {
             case SKIP -> true;
             case THROW -> false;
-            case DEFAULT -> isFiring || returnsNothing();
+            case DEFAULT -> isFiring || (returnsNothing() && !isWaitingListener);
         };
     }
 

@@ -48,7 +48,7 @@ import org.springframework.util.ClassUtils;
  * }
  * }</pre>
  *
- * <p>The lease is acquired after the call's authorization and validation and before the method's transaction begins, and released after that and the caller's have ended.
+ * <p>The lease is acquired before the method's other advice runs, and released after the method's transaction and the caller's have ended.
  * For that, for the scheduled runs of cron jobs and for work on other threads, this also adds itself to transaction
  * managers, schedulers and executors.
  *

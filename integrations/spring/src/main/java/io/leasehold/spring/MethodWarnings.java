@@ -14,7 +14,7 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 
-/** Warns of a {@link Leased} method whose lease covers more or less than its author probably thinks. These warnings never stop a start. */
+/** Warns of a {@link Leased} method that probably does not do what its author thinks. These warnings never stop a start. */
 final class MethodWarnings {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
@@ -41,8 +41,19 @@ final class MethodWarnings {
 
     private MethodWarnings() {}
 
-    static void log(Method method) {
+    static void log(LeasedMethod leased) {
+        Method method = leased.method();
         String name = ClassUtils.getQualifiedMethodName(method);
+        if (leased.throwsWithoutWaitFor() && EntryPoints.isBrokerListener(method)) {
+            LOG.warn(
+                    "{} is a listener with ifTaken = THROW and no waitFor, so a message can use up its retries and be lost while the key is taken. Remove ifTaken to let it wait, or set waitFor",
+                    name);
+        }
+        if (leased.skipsByDefault() && EntryPoints.isWebHandler(method)) {
+            LOG.warn(
+                    "{} is a web handler without a result, so a call that is skipped because the key is taken answers 200. Set ifTaken = THROW, or ifTaken = SKIP if that is meant",
+                    name);
+        }
         if (isCacheable(method) || isCacheable(method.getDeclaringClass())) {
             LOG.warn(
                     "{} is @Cacheable and @Leased, so even a hit in the cache needs the key. Let a @Cacheable method of another bean call the @Leased one",

@@ -8,11 +8,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A call of a {@link Leased} method that does its work for each subscriber. Each subscription has a lease, and blocks no event loop for it. */
@@ -21,20 +23,29 @@ final class ReactiveCall {
     private final AdviceChain advice;
     private final LeasedMethod method;
     private final String key;
+    private final Admission.Request request;
+    private final Optional<CallerLogin> login;
     private final Admission admission;
     private final Supplier<Runnable> onBegin;
 
     /** {@code onBegin} gives what is to run at the end of that subscription. */
-    ReactiveCall(AdviceChain advice, LeasedMethod method, String key, Admission admission, Supplier<Runnable> onBegin) {
+    ReactiveCall(AdviceChain advice, Admission.Request request, Admission admission, Supplier<Runnable> onBegin) {
         this.advice = advice;
-        this.method = method;
-        this.key = key;
+        this.method = request.method();
+        this.key = request.key();
+        this.request = request;
+        this.login = advice.all(AdviceKind.PERMISSION).isEmpty()
+                ? Optional.empty()
+                : Optional.of(new CallerLogin(method.beans()));
         this.admission = admission;
         this.onBegin = onBegin;
     }
 
     /** Names the lease of a key in the context of the subscribers upstream. */
     private record Held(String key) {}
+
+    /** Says in that context that the transaction began under this lease. */
+    private record OwnTransaction(Holding holding) {}
 
     Object publisher() {
         Flux<Object> work = Flux.deferContextual(context -> {
@@ -55,6 +66,27 @@ final class ReactiveCall {
         return method.kind() == LeasedMethod.Kind.MONO ? Mono.error(error) : Flux.error(error);
     }
 
+    /** Gives a call's result after an error, or throws. */
+    interface Recovery {
+        @Nullable
+        Object after(RuntimeException error) throws Throwable;
+    }
+
+    /** Lets each subscriber of a Mono or a Flux that fails go on with the publisher that the recovery gives. */
+    static @Nullable Object recover(@Nullable Object result, Recovery recovery) {
+        if (!(result instanceof Publisher<?> publisher)) {
+            return result;
+        }
+        Flux<Object> recovered = Flux.<Object>from(publisher).onErrorResume(RuntimeException.class, error -> {
+            try {
+                return recovery.after(error) instanceof Publisher<?> next ? next : Flux.empty();
+            } catch (Throwable e) {
+                return Flux.error(e);
+            }
+        });
+        return result instanceof Mono ? recovered.singleOrEmpty() : recovered;
+    }
+
     /** A method of the same key subscribes, and may end before this does. */
     private Flux<Object> proceedNested(Own own) {
         return Flux.usingWhen(
@@ -68,13 +100,21 @@ final class ReactiveCall {
     /** Calls the method and subscribes to its result. */
     @SuppressWarnings("unchecked") // values only pass through
     private Flux<Object> proceed(Own own) {
-        Flux<Object> work = Flux.defer(() -> (Publisher<Object>) invoke(own));
+        Flux<Object> work = Flux.deferContextual(caller -> (Publisher<Object>) asCaller(() -> invoke(own, caller)));
         return Flux.from(new WorkUnderLease(own, work))
                 .contextWrite(context -> context.put(new Held(method.scopeOf(key)), own));
     }
 
-    private Publisher<?> invoke(Own own) {
-        MethodInvocation again = advice.invocation(call -> keptByItsTransaction(call.proceed(), own));
+    private Publisher<?> asCaller(Supplier<Publisher<?>> call) {
+        return login.isPresent() ? login.get().during(call) : call.get();
+    }
+
+    private Publisher<?> invoke(Own own, ContextView caller) {
+        UnaryOperator<Context> joining =
+                LeaseScope.HAS_TRANSACTIONS && own.holding().isPresent()
+                        ? joiningTransaction(own.holding().get(), caller)
+                        : UnaryOperator.identity();
+        MethodInvocation again = advice.invocation(own.holding(), call -> atSubscription(call.proceed(), joining));
         method.pass(own.lease(), again.getArguments());
         try {
             return again.proceed() instanceof Publisher<?> result ? result : Flux.empty();
@@ -83,22 +123,27 @@ final class ReactiveCall {
         }
     }
 
-    /** A cancellation ends the subscription at once, while the method's own transaction may still be committing. */
-    private static @Nullable Object keptByItsTransaction(@Nullable Object result, Own own) {
-        Consumer<ContextView> keep =
-                context -> own.holding().ifPresent(holding -> keep(transactionOf(context), holding));
+    /**
+     * Lets the transaction in which the method's body runs keep the lease. If the method's advice has begun it, the subscription outlasts it, except that a
+     * cancellation does not wait for a commit. So only that commit keeps the lease, and no key depends on the report of a rollback, which Spring can lose.
+     */
+    private static UnaryOperator<Context> joiningTransaction(Holding holding, ContextView caller) {
+        OwnTransaction own = new OwnTransaction(holding);
+        boolean isOfCaller = CallerTransaction.isActive(caller) && !caller.hasKey(own);
+        return body -> {
+            if (isOfCaller) {
+                boolean unused = keep(transactionOf(body), holding);
+                return body;
+            }
+            return CallerTransaction.keepDuringCommit(body, holding) ? body.put(own, true) : body;
+        };
+    }
+
+    private static @Nullable Object atSubscription(@Nullable Object result, UnaryOperator<Context> action) {
         if (result instanceof Mono<?> mono) {
-            return Mono.deferContextual(context -> {
-                keep.accept(context);
-                return mono;
-            });
-        } else if (result instanceof Flux<?> flux) {
-            return Flux.deferContextual(context -> {
-                keep.accept(context);
-                return flux;
-            });
+            return mono.contextWrite(action);
         }
-        return result;
+        return result instanceof Flux<?> flux ? flux.contextWrite(action) : result;
     }
 
     /** A lambda would load the class of the transaction, which needs spring-tx. */
@@ -156,9 +201,7 @@ final class ReactiveCall {
         private Admission.Asked ask() {
             try {
                 Optional<Firing> firing = method.firing();
-                return firing.isPresent()
-                        ? admitted(admission.admit(method, key, firing))
-                        : admission.admitLater(method, key);
+                return firing.isPresent() ? admitted(admission.admit(request, firing)) : admission.admitLater(request);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return failed(e);

@@ -19,6 +19,7 @@ public final class SpringThreadLeases implements ThreadLeases {
     @Override
     public void closeAfterTransactions(Lease lease) {
         Holding holding = new Holding(lease, () -> {});
+        holding.workBegins();
         LeaseScope.enter(lease, Optional.of(holding)).run();
         holding.release();
     }

@@ -18,7 +18,7 @@ record StartupCheck(
     /** A lazy bean may belong to another profile, so a bean that its key lacks is only a probable mistake. */
     void check(LeasedMethod method, boolean isLazy) {
         new KeyCheck(method, beans, !isLazy && !ApplicationTests.isStarting(), onDoubt).run();
-        MethodWarnings.log(method.method());
+        MethodWarnings.log(method);
         String name = ClassUtils.getQualifiedMethodName(method.method());
         client.ifPresent(known -> StoreLimits.requireOffered(known, method, name));
         specOf(method).ifPresent(spec -> {

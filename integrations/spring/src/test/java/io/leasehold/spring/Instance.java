@@ -28,6 +28,10 @@ final class Instance implements AutoCloseable {
         context.refresh();
     }
 
+    static Instance of(LeaseClient client, Class<?>... beans) {
+        return new Instance(client, context -> {}, beans);
+    }
+
     static Instance of(String backEnd, Class<?>... beans) {
         return of(backEnd, context -> {}, beans);
     }

@@ -7,6 +7,7 @@ import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseRecord;
 import jakarta.validation.ConstraintViolationException;
 import jakarta.validation.Validation;
 import jakarta.validation.constraints.NotNull;
@@ -249,11 +250,11 @@ class OtherAdviceTest {
     }
 
     @Test
-    void anInvalidCallTakesNoKey() throws Exception {
+    void anInvalidCallLeavesItsKeyFree() throws Exception {
         assertThatThrownBy(() -> shop.ship(2L, null)).isInstanceOf(ConstraintViolationException.class);
         assertThatThrownBy(() -> shop.ship(null, null)).isInstanceOf(ConstraintViolationException.class);
         assertThatThrownBy(shop.later(null)::block).isInstanceOf(ConstraintViolationException.class);
-        assertThat(client().inspectAll(List.of("ship/2", "later"))).isEmpty();
+        assertThat(client().inspectAll(List.of("ship/2", "later")).values()).noneMatch(LeaseRecord::namesLease);
     }
 
     @Test

@@ -1,10 +1,12 @@
 package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseLostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -22,6 +24,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.Disposable;
@@ -50,6 +53,7 @@ class ReactiveTransactionsTest {
     static class Manager extends AbstractReactiveTransactionManager {
         final CompletableFuture<Void> isEnding = new CompletableFuture<>();
         final CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+        final AtomicInteger commits = new AtomicInteger();
 
         @Override
         protected Object doGetTransaction(TransactionSynchronizationManager state) {
@@ -64,13 +68,18 @@ class ReactiveTransactionsTest {
 
         @Override
         protected Mono<Void> doCommit(TransactionSynchronizationManager state, GenericReactiveTransaction status) {
+            commits.incrementAndGet();
+            return end();
+        }
+
+        private Mono<Void> end() {
             isEnding.complete(null);
             return Mono.fromFuture(mayEnd, true);
         }
 
         @Override
         protected Mono<Void> doRollback(TransactionSynchronizationManager state, GenericReactiveTransaction status) {
-            return doCommit(state, status);
+            return end();
         }
     }
 
@@ -94,6 +103,12 @@ class ReactiveTransactionsTest {
         @Transactional
         Mono<String> inOwnTransaction() {
             return Mono.just("written");
+        }
+
+        @Leased("k")
+        @Transactional
+        Mono<Void> inOwnTransaction(Mono<?> work) {
+            return work.then();
         }
     }
 
@@ -133,6 +148,105 @@ class ReactiveTransactionsTest {
 
         manager.mayEnd.complete(null);
         await().until(() -> client.held().isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMethodThatIsCancelledInAnInnerTransactionFreesItsKey(boolean hasNestedCall) {
+        CompletableFuture<Void> hasBegun = new CompletableFuture<>();
+        Mono<?> inner = transaction.transactional(Mono.never().doOnRequest(count -> hasBegun.complete(null)));
+        Disposable call = calls.inOwnTransaction(hasNestedCall ? once().then(inner) : inner)
+                .subscribe();
+        hasBegun.join();
+        call.dispose();
+        manager.mayEnd.complete(null); // the outer rollback ends first
+
+        await().until(() -> client.held().isEmpty());
+        assertThat(manager.commits).hasValue(0);
+    }
+
+    @Test
+    void aTransactionWhoseLeaseWasGivenUpCannotCommit() {
+        try (Timers timers = new Timers()) {
+            CompletableFuture<Void> result =
+                    transaction.transactional(once().then(suspension())).toFuture();
+            manager.isEnding.join();
+            timers.runAll();
+            assertThat(client.held()).isEmpty();
+
+            manager.mayEnd.complete(null);
+            assertThatThrownBy(result::join).hasRootCauseInstanceOf(LeaseLostException.class);
+            assertThat(manager.commits).as("only the inner one").hasValue(1);
+        }
+    }
+
+    @Test
+    void aLongTransactionOfTheMethodKeepsItsLeaseAndCommits() {
+        try (Timers timers = new Timers()) {
+            CompletableFuture<Void> result =
+                    calls.inOwnTransaction(suspension()).toFuture();
+            manager.isEnding.join();
+            timers.runAll();
+            assertThat(client.held()).hasSize(1);
+
+            manager.mayEnd.complete(null);
+            assertThat(result).succeedsWithin(MAX_WAIT);
+            assertThat(manager.commits).hasValue(2);
+        }
+    }
+
+    @Test
+    void theTimerDoesNotOvertakeACommit() {
+        CompletableFuture<Void> isCommitting = new CompletableFuture<>();
+        CompletableFuture<Void> mayCommit = new CompletableFuture<>();
+        TransactionSynchronization slow = new TransactionSynchronization() {
+            @Override
+            public Mono<Void> beforeCompletion() {
+                isCommitting.complete(null);
+                return Mono.fromFuture(mayCommit);
+            }
+        };
+        Mono<?> work = once().then(suspension())
+                .then(TransactionSynchronizationManager.forCurrentTransaction())
+                .doOnNext(current -> current.registerSynchronization(slow));
+        manager.mayEnd.complete(null);
+        try (Timers timers = new Timers()) {
+            CompletableFuture<?> result = transaction.transactional(work).toFuture();
+            isCommitting.join();
+            timers.runAll();
+            assertThat(client.held()).hasSize(1);
+
+            mayCommit.complete(null);
+            assertThat(result).succeedsWithin(MAX_WAIT);
+            assertThat(client.held()).isEmpty();
+        }
+    }
+
+    private Mono<Void> suspension() {
+        return transaction.transactional(Mono.empty());
+    }
+
+    /** Runs Reactor's timers without their delays. */
+    private static final class Timers implements AutoCloseable {
+        private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+        Timers() {
+            Schedulers.onScheduleHook("timers", task -> {
+                tasks.add(task);
+                return task;
+            });
+        }
+
+        void runAll() {
+            while (!tasks.isEmpty()) {
+                tasks.remove().run();
+            }
+        }
+
+        @Override
+        public void close() {
+            Schedulers.resetOnScheduleHook("timers");
+        }
     }
 
     @Test
@@ -197,12 +311,7 @@ class ReactiveTransactionsTest {
 
     @Test
     void aTransactionThatIsCancelledWhileSuspendedDoesNotKeepTheKeyForEver() {
-        Queue<Runnable> timers = new ConcurrentLinkedQueue<>();
-        Schedulers.onScheduleHook("timers", task -> {
-            timers.add(task);
-            return task;
-        });
-        try {
+        try (Timers timers = new Timers()) {
             CompletableFuture<Void> hasBegun = new CompletableFuture<>();
             Mono<?> inner = transaction.transactional(Mono.never().doOnRequest(count -> hasBegun.complete(null)));
             Disposable call = transaction.transactional(once().then(inner)).subscribe();
@@ -211,12 +320,8 @@ class ReactiveTransactionsTest {
             call.dispose();
             manager.mayEnd.complete(null); // the outer rollback ends first
 
-            while (!timers.isEmpty()) {
-                timers.remove().run();
-            }
+            timers.runAll();
             assertThat(client.held()).isEmpty();
-        } finally {
-            Schedulers.resetOnScheduleHook("timers");
         }
     }
 }

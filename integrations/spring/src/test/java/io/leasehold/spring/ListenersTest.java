@@ -1,0 +1,360 @@
+package io.leasehold.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.awspring.cloud.sqs.annotation.SqsHandler;
+import io.awspring.cloud.sqs.annotation.SqsListener;
+import io.leasehold.Lease;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.testing.FlakyProvider;
+import io.leasehold.testing.TestLeases;
+import jakarta.jms.Message;
+import jakarta.jms.MessageListener;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.rabbit.annotation.RabbitHandler;
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.beans.BeanUtils;
+import org.springframework.context.event.EventListener;
+import org.springframework.jms.annotation.JmsListener;
+import org.springframework.kafka.annotation.DltHandler;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.messaging.handler.annotation.MessageMapping;
+import org.springframework.pulsar.annotation.PulsarListener;
+import org.springframework.pulsar.annotation.PulsarReader;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.web.bind.annotation.PostMapping;
+import reactor.core.publisher.Mono;
+
+/** Which methods wait for a busy key by default, and of which the start warns. */
+class ListenersTest {
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+
+    private final TestLeases leases = TestLeases.open();
+    private final Instance instance = Instance.of(leases.client(), Listeners.class);
+    private final AtomicInteger handled = instance.bean(Listeners.class).handled();
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @KafkaListener(topics = "t")
+    @interface OwnListener {}
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @MessageMapping
+    @interface OwnMapping {}
+
+    interface Contract {
+        @JmsListener(destination = "q")
+        void inherited();
+    }
+
+    public static class Listeners implements Contract, MessageListener {
+        private final AtomicInteger handled = new AtomicInteger();
+
+        AtomicInteger handled() {
+            return handled;
+        }
+
+        @JmsListener(destination = "q")
+        @Leased("k")
+        public void jms() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @JmsListener(destination = "r")
+        @Leased("k")
+        public void repeated() {
+            handled.incrementAndGet();
+        }
+
+        @Override
+        @Leased("k")
+        public void inherited() {
+            handled.incrementAndGet();
+        }
+
+        @KafkaListener(topics = "t")
+        @Leased("k")
+        public void kafka() {
+            handled.incrementAndGet();
+        }
+
+        @KafkaHandler
+        @Leased("k")
+        public void kafkaHandler() {
+            handled.incrementAndGet();
+        }
+
+        @DltHandler
+        @Leased("k")
+        public void deadLetters() {
+            handled.incrementAndGet();
+        }
+
+        @OwnListener
+        @Leased("k")
+        public void composed() {
+            handled.incrementAndGet();
+        }
+
+        @RabbitListener
+        @Leased("k")
+        public void rabbit() {
+            handled.incrementAndGet();
+        }
+
+        @RabbitHandler
+        @Leased("k")
+        public void rabbitHandler() {
+            handled.incrementAndGet();
+        }
+
+        @SqsListener
+        @Leased("k")
+        public void sqs() {
+            handled.incrementAndGet();
+        }
+
+        @SqsHandler
+        @Leased("k")
+        public void sqsHandler() {
+            handled.incrementAndGet();
+        }
+
+        @PulsarListener
+        @Leased("k")
+        public void pulsar() {
+            handled.incrementAndGet();
+        }
+
+        @PulsarReader
+        @Leased("k")
+        public void pulsarReader() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "k", ifTaken = Leased.IfTaken.SKIP)
+        public void skipping() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "k", atLeastFor = "1m")
+        public void holding() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Scheduled(fixedDelay = 1000)
+        @Leased("k")
+        public void scheduled() {
+            handled.incrementAndGet();
+        }
+
+        @MessageMapping
+        @Leased("k")
+        public void webSocket() {
+            handled.incrementAndGet();
+        }
+
+        @OwnMapping
+        @Leased("k")
+        public void composedWebSocket() {
+            handled.incrementAndGet();
+        }
+
+        @EventListener(String.class)
+        @Leased("k")
+        public void event() {
+            handled.incrementAndGet();
+        }
+
+        @PostMapping
+        @Leased("k")
+        public void web() {
+            handled.incrementAndGet();
+        }
+
+        @PostMapping
+        @Leased(value = "k", ifTaken = Leased.IfTaken.SKIP)
+        public void webSkipping() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "k", waitFor = "1s")
+        public void impatient() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "k", waitFor = "0s")
+        public void notWaiting() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "k", ifTaken = Leased.IfTaken.THROW)
+        public void throwing() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "k", waitFor = "1s", ifTaken = Leased.IfTaken.THROW)
+        public void throwingLater() {
+            handled.incrementAndGet();
+        }
+
+        @KafkaListener(topics = "t")
+        @Leased("k")
+        public Mono<Void> reactive() {
+            return Mono.fromRunnable(handled::incrementAndGet);
+        }
+
+        @JmsListener(destination = "q")
+        @Leased("k")
+        public int replying() {
+            return handled.incrementAndGet();
+        }
+
+        @Override
+        @Leased("k")
+        public void onMessage(Message message) {
+            handled.incrementAndGet();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        leases.close();
+        instance.close();
+    }
+
+    /** Returns when the call has asked the store. */
+    private CompletableFuture<Object> call(String name) {
+        Method method = BeanUtils.findMethodWithMinimalParameters(Listeners.class, name);
+        int before = leases.provider().requests(FlakyProvider.Verb.ACQUIRE);
+        CompletableFuture<Object> call = CompletableFuture.supplyAsync(
+                () -> {
+                    Object result = ReflectionUtils.invokeMethod(
+                            method, instance.bean(Listeners.class), new Object[method.getParameterCount()]);
+                    return result instanceof Mono<?> mono ? mono.block() : result;
+                },
+                task -> new Thread(task).start());
+        passTimeUntil(() -> leases.provider().requests(FlakyProvider.Verb.ACQUIRE) > before);
+        return call;
+    }
+
+    private void passTimeUntil(Callable<Boolean> condition) {
+        await().atMost(MAX_WAIT).pollInterval(Duration.ofMillis(5)).until(() -> {
+            leases.advance(Duration.ofMillis(200));
+            return condition.call();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "jms",
+                "repeated",
+                "inherited",
+                "onMessage",
+                "replying",
+                "kafka",
+                "kafkaHandler",
+                "deadLetters",
+                "composed",
+                "reactive",
+                "rabbit",
+                "rabbitHandler",
+                "sqs",
+                "sqsHandler",
+                "pulsar",
+                "pulsarReader"
+            })
+    void aBrokersListenerWaitsForItsKey(String name) throws Exception {
+        CompletableFuture<Object> call;
+        try (Lease busy = leases.another("other").acquire("k")) {
+            call = call(name);
+            leases.advance(Duration.ofMinutes(1));
+            assertThat(call).isNotDone();
+            assertThat(handled).hasValue(0);
+        }
+        passTimeUntil(call::isDone);
+        assertThat(call).isCompleted();
+        assertThat(handled).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"jms", "reactive"})
+    void aBrokersListenerWaitsThroughAnOutage(String name) {
+        leases.provider().cut(FlakyProvider.Fault.DROP_REQUEST);
+        CompletableFuture<Object> call = call(name);
+        leases.advance(Duration.ofMinutes(10));
+        assertThat(call).isNotDone();
+
+        leases.provider().heal();
+        passTimeUntil(call::isDone);
+        assertThat(call).isCompleted();
+        assertThat(handled).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "skipping",
+                "holding",
+                "scheduled",
+                "webSocket",
+                "composedWebSocket",
+                "event",
+                "web",
+                "webSkipping"
+            })
+    void othersAreSkipped(String name) throws Exception {
+        try (Lease busy = leases.another("other").acquire("k")) {
+            assertThat(call(name)).succeedsWithin(MAX_WAIT);
+            assertThat(handled).hasValue(0);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"impatient", "notWaiting", "throwing", "throwingLater"})
+    void aListenerThrowsWhenItsOwnWaitEnds(String name) throws Exception {
+        try (Lease busy = leases.another("other").acquire("k")) {
+            CompletableFuture<Object> call = call(name);
+            passTimeUntil(call::isDone);
+            assertThatThrownBy(call::join).hasCauseInstanceOf(LeaseHeldByOtherException.class);
+            assertThat(handled).hasValue(0);
+        }
+    }
+
+    @Test
+    void theStartWarnsOfLostWorkButGoesOnEvenIfItIsStrict() {
+        LeasedPostProcessor strict = instance.bean(LeasedPostProcessor.class);
+        strict.onProbableMistake(mistake -> {
+            throw mistake;
+        });
+        assertThat(Warnings.during(strict::afterSingletonsInstantiated)
+                        .lines()
+                        .filter(line -> line.contains("$Listeners.")))
+                .satisfiesExactlyInAnyOrder(
+                        line -> assertThat(line).contains(".throwing is a listener", "no waitFor"),
+                        line -> assertThat(line).contains(".web is a web handler", "answers 200"));
+    }
+}
