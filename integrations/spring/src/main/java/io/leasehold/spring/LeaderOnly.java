@@ -13,6 +13,9 @@ import java.lang.annotation.Target;
  * <p>A bean that Spring would start by itself must say that it does not want that ({@code autoStartup = false}). Otherwise the application does
  * not start. Nor does it if this is on a method other than a {@code @Bean} method; a scheduled method needs {@link Leased}.
  *
+ * <p>Unless the lease is lost, the key is free only when the beans have stopped. A {@link org.springframework.context.SmartLifecycle} gets
+ * {@code stop(Runnable)}, and has Spring's shutdown timeout to call back after that has returned.
+ *
  * <p>A {@link LeadershipEvent} notifies the other beans of each change.
  */
 @Documented

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,10 @@ public final class LeaderOnlyBeans
     private final Consumer<LeaderElection> onStart;
     private final Map<String, List<Lifecycle>> byKey = new TreeMap<>();
     private final List<LeaderElection> elections = new ArrayList<>();
+
+    /** By key. Needs no monitor, because a shutdown holds that while it waits for the beans' work, which may ask or resign. */
+    private final Map<String, Callbacks> candidates = new ConcurrentHashMap<>();
+
     private String ownName = "leaderOnlyBeans";
     private boolean isStarted;
     private boolean wasStopped;
@@ -135,7 +140,10 @@ public final class LeaderOnlyBeans
             if (AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class)
                     && !AnnotatedElementUtils.hasAnnotation(method, Bean.class)) {
                 throw new IllegalStateException(
-                        method + " is @LeaderOnly, which works only on a class or a @Bean method; use @Leased");
+                        method + " is @LeaderOnly, which works only on a class or a @Bean method; use @Leased"
+                                + (EntryPoints.isBrokerListener(method)
+                                        ? " to handle one message at a time, or a @LeaderOnly bean that starts and stops the listener's container"
+                                        : ""));
             }
         });
     }
@@ -173,10 +181,13 @@ public final class LeaderOnlyBeans
                 .forEach(election -> stopAll(byKey.getOrDefault(election.key(), List.of())));
     }
 
-    private static void stopAll(List<Lifecycle> led) {
+    private void stopAll(List<Lifecycle> led) {
         List<Lifecycle> reversed = new ArrayList<>(led);
         Collections.reverse(reversed);
-        reversed.forEach(LedBeans::stopIfRunning);
+        ShutdownTimeout timeout = new ShutdownTimeout(beans);
+        List<BeanStop> stops =
+                reversed.stream().map(bean -> BeanStop.begin(bean, timeout)).toList();
+        stops.forEach(BeanStop::await);
     }
 
     @Override
@@ -187,8 +198,10 @@ public final class LeaderOnlyBeans
                 stopAll(led); // Spring restarts a bean that was slow to stop
             }
             Callbacks callbacks = new Callbacks(key, led);
+            candidates.put(key, callbacks); // before the election, which may start the beans at once
             LeaderElection election =
                     LeaderElection.start(client, specs.of(key), callbacks::elected, callbacks::deposed);
+            callbacks.election.complete(election);
             elections.add(election);
             onStart.accept(election);
         });
@@ -204,6 +217,7 @@ public final class LeaderOnlyBeans
     private synchronized void endElections() {
         elections.forEach(LeaderElection::close);
         elections.clear();
+        candidates.clear();
         wasStopped = true;
     }
 
@@ -213,17 +227,29 @@ public final class LeaderOnlyBeans
     }
 
     /**
+     * Tells whether this instance leads a key now, by its own clock. That includes the time in which the beans start and stop. Sends nothing, and never
+     * blocks. The answer does not keep the key, so it protects no work outside those beans.
+     *
+     * @param key as in {@link LeaderOnly}, with its placeholders replaced
+     * @return false as soon as the lease is not valid any more, and if no bean has this key
+     */
+    public boolean isLeader(String key) {
+        Callbacks candidate = candidates.get(key);
+        Lease lease = candidate == null ? null : candidate.leadership;
+        return lease != null && lease.isHeld();
+    }
+
+    /**
      * Stops the beans of a key if this instance leads it, and then frees the key. Does not wait for the beans. The instance stays a candidate.
      *
      * @param key as in {@link LeaderOnly}
      * @return as {@link LeaderElection#resign}; false if no bean has this key
      */
-    public synchronized CompletionStage<Boolean> resign(String key) {
-        return elections.stream()
-                .filter(election -> election.key().equals(key))
-                .findFirst()
-                .map(LeaderElection::resign)
-                .orElseGet(() -> CompletableFuture.completedStage(false));
+    public CompletionStage<Boolean> resign(String key) {
+        Callbacks candidate = candidates.get(key);
+        return candidate == null || (candidate.leadership == null && !candidate.election.isDone())
+                ? CompletableFuture.completedStage(false)
+                : candidate.election.thenCompose(LeaderElection::resign);
     }
 
     /**
@@ -250,10 +276,13 @@ public final class LeaderOnlyBeans
         }
     }
 
-    /** Used by the thread of one election only. */
+    /** Starts and stops the beans of one key, on the thread of its election. */
     private final class Callbacks {
         private final String key;
         private final List<Lifecycle> led;
+        private final ShutdownTimeout timeout = new ShutdownTimeout(beans);
+        private final CompletableFuture<LeaderElection> election = new CompletableFuture<>();
+        private volatile @Nullable Lease leadership;
         private @Nullable LedBeans current;
 
         Callbacks(String key, List<Lifecycle> led) {
@@ -262,7 +291,8 @@ public final class LeaderOnlyBeans
         }
 
         void elected(Lease lease) {
-            LedBeans next = new LedBeans(client, lease, led);
+            LedBeans next = new LedBeans(client, lease, led, timeout);
+            leadership = lease;
             current = next;
             events.publishEvent(new LeadershipEvent(key, lease.token(), true));
             next.start();
@@ -272,6 +302,7 @@ public final class LeaderOnlyBeans
             try {
                 Objects.requireNonNull(current).stop();
             } finally {
+                leadership = null;
                 events.publishEvent(new LeadershipEvent(key, lease.token(), false));
             }
         }

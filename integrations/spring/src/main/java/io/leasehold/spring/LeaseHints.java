@@ -20,6 +20,7 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.aot.hint.annotation.ReflectiveProcessor;
+import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.core.task.support.TaskExecutorAdapter;
 import org.springframework.scheduling.TaskScheduler;
@@ -57,6 +58,10 @@ final class LeaseHints implements RuntimeHintsRegistrar, ReflectiveProcessor {
         }
         reflection.registerType(TaskExecutorAdapter.class, type -> type.withField("concurrentExecutor"));
         reflection.registerType(ReflectiveMethodInvocation.class, type -> type.withField(AdviceChain.FIELD));
+        reflection.registerType(
+                DefaultLifecycleProcessor.class,
+                type -> type.withMethod(
+                        ShutdownTimeout.METHOD, TypeReference.listOf(int.class), ExecutableMode.INVOKE));
         reflection.registerTypeIfPresent(
                 loader,
                 "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",

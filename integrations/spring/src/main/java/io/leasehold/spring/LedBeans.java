@@ -8,12 +8,12 @@ import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.springframework.context.Lifecycle;
 
 /**
@@ -22,31 +22,34 @@ import org.springframework.context.Lifecycle;
  */
 final class LedBeans {
 
-    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
-
     /** After a loss, so long a bean that starts or stops holds up the stop of the next one. */
     private static final Duration MAX_HOLD_UP = Duration.ofMillis(200);
 
     private final LeaseClient client;
     private final Lease lease;
     private final List<Lifecycle> beans;
+    private final ShutdownTimeout timeout;
+    private final CompletableFuture<LossReason> ended;
 
     /** Whoever takes a bean from here stops it. */
     private final Deque<Lifecycle> toStop = new ConcurrentLinkedDeque<>();
 
+    private final Queue<BeanStop> stops = new ConcurrentLinkedQueue<>();
     private final Map<Thread, CompletableFuture<Void>> furtherThreads = new ConcurrentHashMap<>();
     private int begun; // used by the election's thread only
 
-    LedBeans(LeaseClient client, Lease lease, List<Lifecycle> beans) {
+    LedBeans(LeaseClient client, Lease lease, List<Lifecycle> beans, ShutdownTimeout timeout) {
         this.client = client;
         this.lease = lease;
         this.beans = beans;
+        this.timeout = timeout;
+        this.ended = lease.ended().toCompletableFuture();
     }
 
     /** Starts no further bean once the lease has ended. */
     void start() {
         if (beans.size() > 1) {
-            CompletionStage<Void> unused = lease.ended().thenAccept(reason -> {
+            CompletionStage<Void> unused = ended.thenAccept(reason -> {
                 if (reason != LossReason.RESIGNED) {
                     stopOnFurtherThreadSoon();
                 }
@@ -86,22 +89,14 @@ final class LedBeans {
         boolean unused = CallbackWait.await(
                 CompletableFuture.allOf(furtherThreads.values().toArray(CompletableFuture<?>[]::new)),
                 () -> List.copyOf(furtherThreads.keySet()));
+        stops.forEach(BeanStop::await);
     }
 
     private void stopTheRest() {
         for (Lifecycle bean = toStop.pollLast(); bean != null; bean = toStop.pollLast()) {
-            stopIfRunning(bean);
-        }
-    }
-
-    /** Throws nothing, so that a bean that fails keeps no other running. */
-    static void stopIfRunning(Lifecycle bean) {
-        try {
-            if (bean.isRunning()) {
-                bean.stop();
-            }
-        } catch (RuntimeException | Error e) {
-            LOG.error("{} did not stop, although this instance does not lead", bean, e);
+            BeanStop stop = BeanStop.begin(bean, timeout);
+            stops.add(stop);
+            stop.awaitUnless(ended); // its remaining work may need the next bean
         }
     }
 }
