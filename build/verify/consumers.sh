@@ -21,6 +21,7 @@ step_consumers() {
     consumer tests/consumers/spring-boot "-Dspring-boot.version=$version" || status=$?
     consumer tests/consumers/spring-kotlin "-Dspring-boot.version=$version" || status=$?
   done
+  consumer tests/consumers/newest-spring "-Dspring-boot.version=$version" || status=$?
   consumer examples/quarkus || status=$?
   consumer examples/micronaut || status=$?
   consumer tests/consumers/scheduled-jobs || status=$?
