@@ -44,7 +44,7 @@ class BrokersTest {
 
     /** The broker lives for as long as it has a connection. */
     private static final ActiveMQConnectionFactory JMS = new ActiveMQConnectionFactory(
-            "vm://orders?broker.persistent=false&broker.useJmx=false&jms.prefetchPolicy.all=0");
+            "vm://orders?broker.persistent=false&broker.useJmx=false&jms.prefetchPolicy.all=1");
 
     private static final List<String> HANDLED = new CopyOnWriteArrayList<>();
     private static EmbeddedKafkaKraftBroker kafka;
@@ -184,7 +184,8 @@ class BrokersTest {
         try (AutoCloseable broker = JMS.createConnection();
                 Instance old = Instance.of(backEnd, Leading.class, OnTheLeader.class)) {
             new JmsTemplate(JMS).convertAndSend("led", "first");
-            new JmsTemplate(JMS).convertAndSend("led", "second");
+            new JmsTemplate(JMS).convertAndSend("led", "second"); // the old leader may prefetch this one
+            new JmsTemplate(JMS).convertAndSend("led", "third");
             await().atMost(MAX_WAIT).until(() -> !HANDLED.isEmpty());
             CompletableFuture<Void> firstMayFinish = old.bean(OnTheLeader.class).mayFinish;
             try (Instance next = Instance.of(backEnd, Leading.class, OnTheLeader.class)) {
@@ -193,11 +194,11 @@ class BrokersTest {
                 await().during(Duration.ofMillis(600)).until(() -> HANDLED.size() == 1);
                 firstMayFinish.complete(null);
                 assertThat(shutdown).succeedsWithin(MAX_WAIT);
-                await().atMost(MAX_WAIT).until(() -> HANDLED.size() == 4);
+                await().atMost(MAX_WAIT).until(() -> HANDLED.size() == 6);
             } finally {
                 firstMayFinish.complete(null);
             }
         }
-        assertThat(HANDLED).containsExactly("begin", "end", "begin", "end");
+        assertThat(HANDLED).containsExactly("begin", "end", "begin", "end", "begin", "end");
     }
 }
