@@ -7,14 +7,26 @@ import java.util.Set;
 final class Callers {
 
     private static final String RECIPES = "io.leasehold.recipe.";
-    private static final Set<String> LASTING =
-            Set.of("LeaderElection", "SingleWriter", "Partitions", "RepeatingTask", "Balancer", "Workers");
+
+    /** Classes and packages. They are texts because the internal ones are not exported, so CallersTest compares them with the classes. */
+    private static final Set<String> LASTING = Set.of(
+            "LeaderElection",
+            "SingleWriter",
+            "Partitions",
+            "internal.RepeatingTask",
+            "internal.election",
+            "internal.partitions");
 
     private Callers() {}
 
     /** Whether it is a recipe that runs for as long as the application does. Its leases and waits belong to no single test. */
     static boolean isLastingRecipe() {
-        return recipes().stream().anyMatch(LASTING::contains);
+        return recipes().stream().anyMatch(Callers::isLasting);
+    }
+
+    static boolean isLasting(String className) {
+        String path = className.replace('$', '.') + ".";
+        return LASTING.stream().anyMatch(name -> path.startsWith(RECIPES + name + "."));
     }
 
     static boolean isRecipe() {
@@ -28,7 +40,6 @@ final class Callers {
                         .filter(name -> !name.startsWith("java.") && !name.contains("$Proxy"))
                         .dropWhile(name -> name.startsWith("io.leasehold.testing."))
                         .takeWhile(name -> name.startsWith(RECIPES))
-                        .map(name -> name.substring(RECIPES.length()).replaceFirst("\\$.*", ""))
                         .toList());
     }
 }

@@ -15,6 +15,9 @@ final class StalledWaits implements AutoCloseable {
     /** A test that frees the key or advances the clock on another thread has at least this long to do so. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+    /** Shorter, because one call may wait for several such tasks in a row. */
+    private static final Duration PATIENCE_FOR_DUE_TASK = Duration.ofSeconds(1);
+
     /** Recipes pass a century for a wait without a timeout. */
     private static final Duration ENDLESS = Duration.ofDays(365);
 
@@ -46,6 +49,12 @@ final class StalledWaits implements AutoCloseable {
         } else {
             watch(pause, false, ended);
         }
+    }
+
+    /** Runs a task that is due already if the test does not, and lets no time pass. Closing partitions waits for such tasks. */
+    void watchDueTask(CompletableFuture<?> ended) {
+        LeaseScheduler.Timer timer = timers.schedule(() -> clock.advance(Duration.ZERO), PATIENCE_FOR_DUE_TASK);
+        CompletableFuture<?> unused = ended.whenComplete((result, error) -> timer.cancel());
     }
 
     private void check(long deadline, Duration patience, CompletableFuture<?> ended) {

@@ -43,8 +43,13 @@ record TrackedClient(
             return acquire(method, arguments);
         }
         Object answer = call(method, arguments);
-        if (name.equals("schedule") && Callers.isRecipe() && !Callers.isLastingRecipe()) {
-            waits.watchPause((Duration) arguments[1], (CompletableFuture<?>) answer);
+        if (name.equals("schedule") && Callers.isRecipe()) {
+            Duration delay = (Duration) arguments[1];
+            if (!Callers.isLastingRecipe()) {
+                waits.watchPause(delay, (CompletableFuture<?>) answer);
+            } else if (delay.isZero()) {
+                waits.watchDueTask((CompletableFuture<?>) answer);
+            }
         }
         return answer;
     }

@@ -10,7 +10,10 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
+import io.leasehold.Watch;
 import io.leasehold.recipe.LeaderElection;
+import io.leasehold.recipe.LeaseGroup;
+import io.leasehold.recipe.Partitions;
 import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.ScheduledJob;
 import java.time.Duration;
@@ -18,8 +21,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -92,6 +98,74 @@ class SharedTestLeasesTest {
             assertThat(election.isLeader()).isTrue();
             assertThat(client.inspect("leader").orElseThrow().token()).isEqualTo(token);
         }
+    }
+
+    @Test
+    void aLeaderThatWasElectedAgainDuringATestStays() throws Exception {
+        BlockingQueue<Lease> terms = new LinkedBlockingQueue<>();
+        try (LeaderElection election = LeaderElection.start(client, LeaseSpec.of("leader"), lease -> {
+            terms.add(lease);
+            Thread.sleep(Long.MAX_VALUE);
+        })) {
+            Lease first = terms.take();
+            try (AutoCloseable test = leases.beginTest()) {
+                leases.expire(first);
+                advanceUntil(() -> !terms.isEmpty());
+            }
+            assertThat(terms.take().isHeld()).isTrue();
+        }
+    }
+
+    @Test
+    void partitionsNeitherMoveTheClockNorEndWithATest() throws Exception {
+        AutoCloseable test = leases.beginTest();
+        Partitions partitions = startPartitions();
+        List<Lease> owned = List.copyOf(partitions.owned().values());
+        requireStillClock();
+        test.close();
+        assertThat(owned).allMatch(Lease::isHeld);
+    }
+
+    @Test
+    void partitionsCloseAlthoughTheClockStandsStill() throws Exception {
+        Partitions partitions = startPartitions();
+        long start = leases.clock().nanoTime();
+        CompletableFuture<Void> closed = partitions.closeAsync().toCompletableFuture();
+        await().pollInterval(Duration.ofMillis(5)).until(() -> {
+            realTime.advance(Duration.ofSeconds(1));
+            return closed.isDone();
+        });
+        assertThat(leases.clock().nanoTime()).isEqualTo(start);
+        assertThat(client.held()).isEmpty();
+    }
+
+    /** They end with the client. */
+    private Partitions startPartitions() throws InterruptedException {
+        Partitions partitions =
+                Partitions.start(client, LeaseSpec.of("shards"), 2, (partition, lease) -> Thread.sleep(Long.MAX_VALUE));
+        advanceUntil(() -> partitions.owned().size() == 2);
+        return partitions;
+    }
+
+    @Test
+    void theWatchOfAGroupDoesNotMoveTheClock() {
+        try (Watch watch = LeaseGroup.of(client, LeaseSpec.of("members")).watch(members -> {})) {
+            leases.advance(MAX_WAIT);
+            requireStillClock();
+        }
+    }
+
+    private void advanceUntil(BooleanSupplier condition) {
+        await().pollInterval(Duration.ofMillis(5)).until(() -> {
+            leases.advance(Duration.ofSeconds(1));
+            return condition.getAsBoolean();
+        });
+    }
+
+    private void requireStillClock() {
+        long start = leases.clock().nanoTime();
+        realTime.advance(Duration.ofMinutes(2));
+        assertThat(leases.clock().nanoTime()).isEqualTo(start);
     }
 
     @Test
