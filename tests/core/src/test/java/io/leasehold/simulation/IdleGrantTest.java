@@ -105,6 +105,28 @@ class IdleGrantTest {
         assertThat(failures(schedule, Builds.TODAY, Optional.empty())).isEmpty();
     }
 
+    /** Random schedules lose no writes while the clock is behind, because a second loss can repeat a token. */
+    @Test
+    void r3_4_tokensGrowAfterOneLossAlthoughTheServersClockIsBehind() {
+        Schedule schedule = test -> {
+            LeaseClient first = client("first");
+            use(first);
+            world.time.pass(2);
+            use(first);
+            long lost = world.server.record(World.KEY).generation();
+            world.server.stepClock(-LONG.toSeconds());
+            world.server.restart(0.1, 1).forEach(world.safety::wentBack);
+            world.time.pass(1);
+            assertThat(world.server.record(World.KEY).generation()).isLessThan(lost);
+            assertThat(world.server.micros()).isLessThan(lost);
+
+            use(client("next"));
+
+            assertThat(world.server.record(World.KEY).generation()).isGreaterThan(lost);
+        };
+        assertThat(failures(schedule, Builds.TODAY, Optional.empty())).isEmpty();
+    }
+
     @Test
     void r10_6_aClientWhoseClockIsFastNamesNoFutureTime() {
         Schedule schedule = test -> {
