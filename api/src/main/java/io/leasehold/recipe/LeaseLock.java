@@ -31,9 +31,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>The lease can end while a thread holds the lock. Locking again and the last {@link #unlock()} then throw
  *       {@link LeaseLostException}. Until then the thread notices nothing, so pass the {@link #fence()} with each write to a gate.
  *       Prefer {@link Lease} where you can: it says when it ends.
- *   <li>Another thread, also one that waits already, may take the lock if its owner has died, if its {@link LeaseSpec#atMostFor} is over, or if its
+ *   <li>Another thread, also one that waits already, may take the lock if its {@link LeaseSpec#atMostFor} is over, or if its
  *       lease was revoked. That thread needs a new lease. The former owner keeps its old fence, and must still unlock before it can lock again. After any
  *       other loss, such as in an outage of the store, the other threads wait until the owner unlocks.
+ *   <li>If the owner's thread ends without unlocking, the lock stays taken until it is one ttl old, or until its lease is over. Then another thread may take it.
  * </ul>
  */
 public final class LeaseLock implements Lock {

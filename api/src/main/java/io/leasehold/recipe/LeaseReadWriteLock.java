@@ -4,8 +4,10 @@ import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.internal.Waits;
 import io.leasehold.recipe.internal.locks.OwnerPoll;
+import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +40,8 @@ import java.util.concurrent.locks.ReadWriteLock;
 public final class LeaseReadWriteLock implements ReadWriteLock {
 
     private final String name;
+    private final Duration ttl;
+    private final LeaseClient client;
     private final ReadLock read;
     private final WriteLock write;
     private final OwnerPoll poll;
@@ -53,10 +57,17 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
     }
 
     /** A thread's lease, and how often it has locked it. */
-    private record Hold(Lease lease, int count) {}
+    private record Hold(Lease lease, Deadline firstTtl, int count) {
 
-    LeaseReadWriteLock(LeaseClient client, String name, Acquire read, Acquire write, AcquireUnder readUnder) {
-        this.name = name;
+        Hold plus(int locks) {
+            return new Hold(lease, firstTtl, count + locks);
+        }
+    }
+
+    LeaseReadWriteLock(LeaseClient client, LeaseSpec spec, Acquire read, Acquire write, AcquireUnder readUnder) {
+        this.name = spec.key();
+        this.ttl = spec.ttl();
+        this.client = client;
         this.read = new ReadLock(read, readUnder);
         this.write = new WriteLock(write);
         this.poll = new OwnerPoll(client, () -> {
@@ -190,7 +201,8 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
             Lease lease = former.isPresent() ? former.get().lease() : acquireBesideOwners(timeout);
             holds.put(
                     Thread.currentThread(),
-                    new Hold(lease, former.map(Hold::count).orElse(0) + 1));
+                    former.map(hold -> hold.plus(1))
+                            .orElseGet(() -> new Hold(lease, Deadline.ofWait(ttl, client.clock()), 1)));
             return lease;
         }
 
@@ -205,7 +217,7 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
 
         void releaseDeadOwners() {
             holds.forEach((thread, hold) -> {
-                if (!thread.isAlive() && holds.remove(thread, hold)) {
+                if (OwnerPoll.isAbandoned(thread, hold.lease(), hold.firstTtl()) && holds.remove(thread, hold)) {
                     OwnerPoll.awaitBriefly(hold.lease().releaseAsync());
                 }
             });
@@ -215,7 +227,7 @@ public final class LeaseReadWriteLock implements ReadWriteLock {
         public void unlock() {
             Hold hold = requireHold();
             if (hold.count() > 1) {
-                holds.put(Thread.currentThread(), new Hold(hold.lease(), hold.count() - 1));
+                holds.put(Thread.currentThread(), hold.plus(-1));
                 return;
             }
             holds.remove(Thread.currentThread());

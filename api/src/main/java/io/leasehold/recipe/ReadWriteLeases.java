@@ -56,7 +56,7 @@ public final class ReadWriteLeases {
         this.client = client;
         this.keys = new DerivedKeys(spec, Kind.READWRITE);
         this.seats = new Seats(client, keys);
-        this.lock = new LeaseReadWriteLock(client, spec.key(), this::acquireRead, this::acquireWrite, this::readUnder);
+        this.lock = new LeaseReadWriteLock(client, spec, this::acquireRead, this::acquireWrite, this::readUnder);
     }
 
     /**

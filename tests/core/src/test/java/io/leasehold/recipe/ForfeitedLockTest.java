@@ -59,9 +59,58 @@ class ForfeitedLockTest {
         return other.submit(() -> wanted.tryLock()).get();
     }
 
+    /** The lock that an owner takes, and one that it excludes. */
+    private record Rivals(Lock owned, Lock wanted) {}
+
+    private Rivals rivals(String kind) {
+        LeaseLocks locks = LeaseLocks.of(client, key -> SPEC);
+        LeaseReadWriteLock both = ReadWriteLeases.of(client, SPEC).asLock();
+        return switch (kind) {
+            case "reader" -> new Rivals(both.readLock(), both.writeLock());
+            case "writer" -> new Rivals(both.writeLock(), both.readLock());
+            default -> new Rivals(locks.get("job"), locks.get("job"));
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "reader", "writer"})
+    void aDeadOwnerKeepsItsLockUntilThatIsOneTtlOld(String kind) throws Exception {
+        Rivals locks = rivals(kind);
+        DaemonThreads.start("dies", () -> {
+                    locks.owned().lock();
+                    bench.clock.advance(TTL.dividedBy(2));
+                    locks.owned().lock();
+                })
+                .join();
+        assertThat(locks.wanted().tryLock()).isFalse();
+        bench.clock.advance(TTL.dividedBy(2).minusMillis(1));
+        assertThat(locks.wanted().tryLock(0, TimeUnit.SECONDS)).isFalse();
+        bench.clock.advance(Duration.ofMillis(1));
+        assertThat(locks.wanted().tryLock()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "reader", "writer"})
+    void aDeadOwnersLockPassesOnEarlierIfItsLeaseIsOver(String kind) throws Exception {
+        Rivals locks = rivals(kind);
+        DaemonThreads.start("dies", locks.owned()::lock).join();
+        bench.clock.freeze(TTL.minusSeconds(1));
+        assertThat(locks.wanted().tryLock()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "reader", "writer"})
+    void aLivingOwnerKeepsItsLockAtAnyAge(String kind) throws Exception {
+        Rivals locks = rivals(kind);
+        locks.owned().lock();
+        bench.clock.advance(TTL.multipliedBy(3));
+        assertThat(otherTries(locks.wanted())).isFalse();
+    }
+
     @Test
-    void theFirstTryTakesTheLockOfADeadOwnerWithANewLease() throws Exception {
+    void theFirstTryTakesTheOldLockOfADeadOwnerWithANewLease() throws Exception {
         DaemonThreads.start("dies", lock::lock).join();
+        bench.clock.advance(TTL);
         assertThat(lock.tryLock()).isTrue();
         assertThat(lock.fence().token()).hasToString("1-2");
         lock.unlock();
@@ -77,6 +126,11 @@ class ForfeitedLockTest {
                 .open()) {
             LeaseLock wanted = LeaseLock.of(threaded, SPEC);
             DaemonThreads.start("dies", wanted::lock).join();
+            for (int second = 0; second < TTL.toSeconds(); second++) {
+                bench.clock.advance(Duration.ofSeconds(1));
+                // heartbeats run on other threads, and must keep the lease
+                eventually(() -> assertThat(threaded.held().get(0).remaining()).isGreaterThan(TTL.dividedBy(2)));
+            }
             bench.provider.before(Verb.RELEASE, answer::join);
             try {
                 assertThat(other.submit(() -> wanted.tryLock()))

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * The locks that threads of this process hold or wait for, by key. Others take no memory. Thread-safe.
  *
- * <p>A thread takes the local lock and then the lease. It forfeits the local lock if it dies, if its {@code atMostFor} is over, or if its lease is revoked.
+ * <p>A thread takes the local lock and then the lease. It forfeits the local lock if it {@linkplain OwnerPoll#isAbandoned has ended},
+ * if its {@code atMostFor} is over, or if its lease is revoked.
  * The next thread then asks the store, as another process would.
  */
 public final class LockTable {
@@ -55,6 +56,7 @@ public final class LockTable {
         final String key;
         final Entry entry;
         final Lease lease;
+        final Deadline firstTtl;
         final Optional<Deadline> limit;
 
         /** Only its own thread uses it. */
@@ -64,11 +66,12 @@ public final class LockTable {
             this.key = spec.key();
             this.entry = entry;
             this.lease = lease;
+            this.firstTtl = Deadline.ofWait(spec.ttl(), client.clock());
             this.limit = spec.atMostFor().map(length -> Deadline.ofWait(length, client.clock()));
         }
 
         void passOnIfForfeited() {
-            if (!thread.isAlive()) {
+            if (OwnerPoll.isAbandoned(thread, lease, firstTtl)) {
                 endInBackground();
             } else if (hasLocalLock.get() && isForfeited()) {
                 passOn(); // without a release: the work gets the same time to stop as against another process

@@ -1,6 +1,7 @@
 package io.leasehold.recipe.internal.locks;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.spi.Deadline;
@@ -35,6 +36,15 @@ public final class OwnerPoll {
             waiters++;
             schedule();
         }
+    }
+
+    /**
+     * Whether a lock passes on because its thread has ended. A young lock does not, much as the key of a crashed process stays taken.
+     *
+     * @param firstTtl ends one ttl after the thread got the lock
+     */
+    public static boolean isAbandoned(Thread owner, Lease lease, Deadline firstTtl) {
+        return !owner.isAlive() && (firstTtl.isOver() || !lease.isHeld());
     }
 
     /** Waits a moment for the release of a dead owner's lease: a single try then finds the key free, and a silent store holds up no caller for long. */
