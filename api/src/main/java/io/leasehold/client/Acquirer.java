@@ -20,7 +20,6 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Turn;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
-import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -326,7 +325,7 @@ final class Acquirer {
         }
         attempt.isGivenUp = true;
         try {
-            releaser.releaseNow(new ReleaseRequest(attempt.request.key(), attempt.request.leaseId()), timing);
+            releaser.giveUpNow(attempt.request.key(), attempt.request.leaseId(), timing);
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             e.addSuppressed(cause);
             throw new LeaseOutcomeUnknownException(what + "could not be given up" + otherwise, e);

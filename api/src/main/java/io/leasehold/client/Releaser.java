@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The lease ends in this client. Only then the request is sent, so that a successor may start at once.
  *   <li>If no answer comes, the client asks a second time, and the caller is told if that fails, too.
- *   <li>The client goes on in the background until the ttl has passed. Then the key is free anyway.
+ *   <li>The client goes on in the background until the ttl has passed. Then the key is free, unless the store applies a grant or a heartbeat late.
+ *   <li>If that can happen, the release goes on among the {@link OverdueReleases}.
  * </ol>
  */
 final class Releaser {
@@ -48,6 +49,9 @@ final class Releaser {
 
     /** How long a caller waits for a release, however long the ttl is (rule 7.3). In the background, a release may take longer. */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(4_500);
+
+    /** Callers make new attempts throughout an outage. The first ones are kept, because they have found open connections. */
+    private static final int MAX_PENDING_ATTEMPTS = 10_000;
 
     private static final Set<LossReason> MAY_STILL_BE_NAMED =
             Set.of(LossReason.EXPIRED, LossReason.FENCED, LossReason.REVOKED);
@@ -59,6 +63,8 @@ final class Releaser {
     private final Supplier<LeaseId> leaseIds;
     private final Listener listener;
     private final Map<LeaseId, PendingRelease> pending = new ConcurrentHashMap<>();
+    private final Set<LeaseId> pendingAttempts = ConcurrentHashMap.newKeySet();
+    private final OverdueReleases overdue;
 
     final BackgroundReleases background;
     private final Piggyback piggyback;
@@ -78,6 +84,7 @@ final class Releaser {
         this.leaseIds = leaseIds;
         this.listener = listener;
         this.background = new BackgroundReleases(this, threads);
+        this.overdue = new OverdueReleases(this, threads, clock);
         this.piggyback = piggyback;
     }
 
@@ -86,8 +93,23 @@ final class Releaser {
         void released(String key, boolean isHandedOn, boolean hasCarriedCaller);
     }
 
+    /** What a release ends. */
+    enum Subject {
+        /** A lease that expires within its ttl. */
+        LEASE,
+        /** A lease for which the store may still apply a write, from which a new ttl would count. */
+        LEASE_IN_DOUBT,
+        /** An attempt that the store may still grant. */
+        ATTEMPT
+    }
+
     /** A release that the back end has not confirmed. */
-    private record PendingRelease(ReleaseRequest request, Timing timing, long since) {
+    record PendingRelease(ReleaseRequest request, Subject subject, Timing timing, long since) {
+
+        /** How long ago one ttl of tries had passed; negative before that. */
+        Duration overdueAt(long now) {
+            return Duration.ofNanos(now - since).minus(timing.publishedTtl());
+        }
 
         /** Longer the longer the release has failed, so that a slow back end gets it in the end. */
         Duration timeoutAt(long now) {
@@ -107,6 +129,7 @@ final class Releaser {
                 if (hold.isNegative() || hold.isZero()) {
                     releaseNow(
                             new ReleaseRequest(lease.fence.key(), lease.fence.leaseId()),
+                            subjectOf(lease),
                             lease.timing,
                             Optional.of(lease));
                 } else {
@@ -116,6 +139,10 @@ final class Releaser {
             }
             return lease;
         });
+    }
+
+    private static Subject subjectOf(HeldLease lease) {
+        return lease.mayBeExtendedLate() ? Subject.LEASE_IN_DOUBT : Subject.LEASE;
     }
 
     private @Nullable HeldLease runLastCallOf(HeldLease lease, OpenCalls.Call call) throws InterruptedException {
@@ -148,10 +175,11 @@ final class Releaser {
     }
 
     private void giveUpAfter(Duration delay, LeaseId leaseId, HeldLease lease) {
+        Runnable release = () -> releaseInBackground(lease.fence.key(), leaseId, Subject.LEASE_IN_DOUBT, lease.timing);
         if (delay.isNegative() || delay.isZero()) {
-            giveUp(lease.fence.key(), leaseId, lease.timing);
+            release.run();
         } else {
-            threads.requestAfter(delay, () -> giveUp(lease.fence.key(), leaseId, lease.timing));
+            threads.requestAfter(delay, release);
         }
     }
 
@@ -163,7 +191,10 @@ final class Releaser {
                 return null;
             }
             releaseNow(
-                    new ReleaseRequest(lease.fence.key(), lease.fence.leaseId(), Optional.of(successor)), lease.timing);
+                    new ReleaseRequest(lease.fence.key(), lease.fence.leaseId(), Optional.of(successor)),
+                    subjectOf(lease),
+                    lease.timing,
+                    Optional.empty());
             lease.isFreed = true;
             return lease;
         });
@@ -263,16 +294,16 @@ final class Releaser {
     }
 
     /**
-     * Ends a lease id. Asks twice, but only once if the back end is slow, then goes on in the background and throws. If it returns, surely nothing of
+     * Ends an attempt. Asks twice, but only once if the back end is slow, then goes on in the background and throws. If it returns, surely nothing of
      * the lease id remains.
      */
-    void releaseNow(ReleaseRequest request, Timing timing) throws InterruptedException {
-        releaseNow(request, timing, Optional.empty());
+    void giveUpNow(String key, LeaseId leaseId, Timing timing) throws InterruptedException {
+        releaseNow(new ReleaseRequest(key, leaseId), Subject.ATTEMPT, timing, Optional.empty());
     }
 
-    private void releaseNow(ReleaseRequest request, Timing timing, Optional<HeldLease> carrier)
+    private void releaseNow(ReleaseRequest request, Subject subject, Timing timing, Optional<HeldLease> carrier)
             throws InterruptedException {
-        PendingRelease release = new PendingRelease(request, timing, clock.nanoTime());
+        PendingRelease release = new PendingRelease(request, subject, timing, clock.nanoTime());
         try {
             try {
                 send(release, carrier, Admission.Kind.RELEASE, timeoutOfCaller(timing, release.since));
@@ -316,7 +347,7 @@ final class Releaser {
     }
 
     private void confirmed(ReleaseRequest request, ReleaseResult result, boolean hasCarriedCaller, long sent) {
-        pending.remove(request.leaseId());
+        forget(request.leaseId());
         KeyCache.freed(request.leaseId());
         piggyback.ended(request.key(), request.leaseId()); // before the waiters are told, or they would go on resting
         emit(request, result instanceof ReleaseResult.Released ? "released" : "not held", sent);
@@ -334,37 +365,71 @@ final class Releaser {
         });
     }
 
-    /** Gives up an attempt or a lease in the background. */
+    /** Gives up an attempt in the background. */
     void giveUp(String key, LeaseId leaseId, Timing timing) {
-        PendingRelease release = new PendingRelease(new ReleaseRequest(key, leaseId), timing, clock.nanoTime());
+        if (hasRoomForAttempt(leaseId) || !provider.isSilent()) {
+            releaseInBackground(key, leaseId, Subject.ATTEMPT, timing);
+        }
+    }
+
+    /** Takes the room if there is some. Threads that come together may exceed the limit by their number. */
+    private boolean hasRoomForAttempt(LeaseId leaseId) {
+        if (pendingAttempts.size() < MAX_PENDING_ATTEMPTS) {
+            pendingAttempts.add(leaseId);
+        }
+        return pendingAttempts.contains(leaseId);
+    }
+
+    private void releaseInBackground(String key, LeaseId leaseId, Subject subject, Timing timing) {
+        PendingRelease release =
+                new PendingRelease(new ReleaseRequest(key, leaseId), subject, timing, clock.nanoTime());
         pending.put(leaseId, release);
         threads.release(() -> retry(release));
     }
 
-    private void retry(PendingRelease release) {
+    /** Sends a release once, and plans the next try if it gets no answer. Returns whether the back end has confirmed it. */
+    boolean retry(PendingRelease release) {
         try {
             send(release, Optional.empty(), Admission.Kind.BACKGROUND_RELEASE, release.timeoutAt(clock.nanoTime()));
+            return true;
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             LOG.debug("the release of '{}' is tried again: {}", release.request.key(), e.toString());
             retryLater(release);
         } catch (LeaseException | IllegalArgumentException e) {
-            pending.remove(release.request.leaseId());
+            forget(release.request.leaseId());
             LOG.warn("the release of '{}' is given up", release.request.key(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        return false;
     }
 
     /** Pauses for as long as the release has taken so far: each pause is about twice as long as the one before. */
     private void retryLater(PendingRelease release) {
+        LeaseId leaseId = release.request.leaseId();
         Duration taken = Duration.ofNanos(clock.nanoTime() - release.since);
-        if (taken.compareTo(release.timing.publishedTtl()) > 0) {
-            pending.remove(release.request.leaseId());
+        boolean isOverdue = taken.compareTo(release.timing.publishedTtl()) > 0;
+        boolean goesOn = switch (release.subject) {
+            case LEASE -> !isOverdue;
+            case LEASE_IN_DOUBT -> true;
+            case ATTEMPT -> hasRoomForAttempt(leaseId);
+        };
+        if (!goesOn) {
+            forget(leaseId);
             return;
         }
-        pending.put(release.request.leaseId(), release);
+        pending.put(leaseId, release);
+        if (isOverdue) {
+            overdue.add(release);
+            return;
+        }
         Duration pause = Durations.max(SHORTEST_PAUSE, Durations.min(taken, release.timing.longestPause()));
         LeaseScheduler.Timer unused = threads.scheduler.schedule(() -> threads.release(() -> retry(release)), pause);
+    }
+
+    void forget(LeaseId leaseId) {
+        pending.remove(leaseId);
+        pendingAttempts.remove(leaseId);
     }
 
     /** Tries each pending release of these keys once more, for a client or a recipe that closes. */
