@@ -53,7 +53,7 @@ public interface LeaseClient extends AutoCloseable {
     /**
      * Tries once, without waiting for another holder. Empty if somebody else holds the key. If the answer is lost, the
      * client repeats the same attempt or gives it up. Ends within seven seconds, whatever the ttl and the back end do,
-     * unless the spec has {@link LeaseSpec#waitOutDeadHolder}.
+     * unless the spec has {@link LeaseSpec#waitOutDeadHolder}, or has a {@link LeaseSpec#minimumHold} and meets a hold that is over.
      * Keep the lease as {@link #acquire(LeaseSpec)} says.
      *
      * @throws IllegalArgumentException naming the value and the limit; nothing was sent

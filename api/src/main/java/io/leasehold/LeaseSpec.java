@@ -48,6 +48,8 @@ public final class LeaseSpec {
         private Optional<Duration> atMostFor = Optional.empty();
         private Duration lockDelay = Duration.ZERO;
         private boolean waitsOutDeadHolder;
+        private boolean takesFinishedHold;
+        private boolean waitsOutFinishedHold;
         private boolean isShortLived;
         private Consumer<LeaseRecord> onHeldByOther = record -> {};
 
@@ -69,6 +71,8 @@ public final class LeaseSpec {
         copy.atMostFor = values.atMostFor;
         copy.lockDelay = values.lockDelay;
         copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
+        copy.takesFinishedHold = values.takesFinishedHold;
+        copy.waitsOutFinishedHold = values.waitsOutFinishedHold;
         copy.isShortLived = values.isShortLived;
         copy.onHeldByOther = values.onHeldByOther;
         change.accept(copy);
@@ -87,8 +91,28 @@ public final class LeaseSpec {
                 part.minimumHold = Duration.ZERO;
                 part.atMostFor = Optional.empty();
                 part.waitsOutDeadHolder = false;
+                part.waitsOutFinishedHold = false;
                 part.onHeldByOther = record -> {};
             });
+        }
+
+        /** Lets a derived spec stay beyond its timeout whenever the application's spec would. */
+        public static LeaseSpec waitingAs(LeaseSpec whole, LeaseSpec derived) {
+            return derived.with(part -> {
+                part.waitsOutDeadHolder = whole.values.waitsOutDeadHolder;
+                part.takesFinishedHold = whole.values.takesFinishedHold;
+                part.waitsOutFinishedHold = whole.values.waitsOutFinishedHold;
+            });
+        }
+
+        /** Whether one ttl of watching suffices for a minimum hold that should have ended. True for a spec with a hold, and for its parts. */
+        public static boolean takesFinishedHold(LeaseSpec spec) {
+            return spec.values.takesFinishedHold;
+        }
+
+        /** Whether a call stays beyond its timeout for that ttl. A part does so only after {@link #waitingAs}. */
+        public static boolean waitsOutFinishedHold(LeaseSpec spec) {
+            return spec.values.waitsOutFinishedHold;
         }
 
         /** Undoes {@link LeaseSpec#shortLived}. */
@@ -242,10 +266,18 @@ public final class LeaseSpec {
      * An earlier release ends the lease here at once, and the key is free when the time is over, also if this client has closed
      * meanwhile. The ttl sets no limit; a holder that dies is followed after its ttl.
      *
+     * <p>Where the store does not tell how old a record is, a new client cannot see that the hold of a closed client is over. So if the last hold should have
+     * ended by the wall clock, a call with such a spec watches the key for up to its own ttl, and then takes it. That call stays beyond its timeout, also
+     * {@code tryAcquire}. It does not stay for a holder that has not released the key; see {@link #waitOutDeadHolder} for that.
+     *
      * @param minimumHold from zero to the provider's largest ttl
      */
     public LeaseSpec minimumHold(Duration minimumHold) {
-        return with(values -> values.minimumHold = minimumHold);
+        return with(values -> {
+            values.minimumHold = minimumHold;
+            values.takesFinishedHold = !Duration.ZERO.equals(minimumHold);
+            values.waitsOutFinishedHold = values.takesFinishedHold;
+        });
     }
 
     /**

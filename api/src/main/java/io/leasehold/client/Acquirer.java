@@ -191,7 +191,7 @@ final class Acquirer {
                 reclaim,
                 published(spec),
                 queues && !caller.waitsOutHolder() ? Turn.JOIN : Turn.NONE,
-                queues ? caller.patience() : Patience.ENDLESS);
+                queues ? caller.patience() : caller.updated(Patience.ENDLESS));
         caller.offeredTurns = request.patience().turns();
         keys.attemptBegins(request.leaseId());
         threads.emit(() -> new LeaseEvent.AttemptSent(

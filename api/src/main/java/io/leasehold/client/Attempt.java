@@ -45,12 +45,26 @@ final class Attempt {
 
     /** Asks whether its turn has come. That counts from before it joined: the record was written later, and the grant later still. */
     Attempt awaiting() {
-        return new Attempt(caller, request.withTurn(Turn.AWAIT), joined, joined);
+        return new Attempt(caller, laterRequest(Turn.AWAIT), joined, joined);
     }
 
     /** Asks whether its turn has come, and confirms it with a write that counts from now. */
     Attempt confirming(Start now) {
-        return new Attempt(caller, request.withTurn(Turn.CONFIRM), now, joined);
+        return new Attempt(caller, laterRequest(Turn.CONFIRM), now, joined);
+    }
+
+    private AcquireRequest laterRequest(Turn turn) {
+        return new AcquireRequest(
+                request.key(),
+                request.leaseId(),
+                request.seenGeneration(),
+                request.holder(),
+                request.ttl(),
+                request.term(),
+                request.reclaim(),
+                request.attributes(),
+                turn,
+                caller.updated(request.patience()));
     }
 
     /** The attempt has waited for its admission. If nothing that it has sent can bring the grant, that wait does not shorten the lease. */

@@ -121,7 +121,20 @@ final class PendingAcquire {
 
     Patience patience() {
         Duration left = deadline.left();
-        return new Patience(left, turns.turnsWithin(left), turns.missedTurns(), waitsOutHolder());
+        return new Patience(left, turns.turnsWithin(left), turns.missedTurns(), takesFinishedHold());
+    }
+
+    /** The same patience, with what the caller may do now about a minimum hold that should have ended. */
+    Patience updated(Patience patience) {
+        boolean takes = takesFinishedHold();
+        return takes == patience.waitsOutHolder()
+                ? patience
+                : new Patience(patience.left(), patience.turns(), patience.missedTurns(), takes);
+    }
+
+    /** A caller that has seen a hold begin measures all of it, and so needs no wall clock. */
+    private boolean takesFinishedHold() {
+        return waitsOutHolder() || (LeaseSpec.Copies.takesFinishedHold(spec) && turns.missedTurns() == 0);
     }
 
     /** What is left of the caller's timeout, in nanoseconds; not positive once it has ended. */

@@ -4,7 +4,9 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseScheduler;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.FailureDetector;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -74,7 +76,7 @@ final class Waiters {
     @Nullable
     HeldLease tryAcquire(PendingAcquire caller) throws InterruptedException {
         HeldLease lease = acquirer.tryNow(caller);
-        if (lease != null || !caller.spec.waitsOutDeadHolder()) {
+        if (lease != null || !mayStay(caller.spec)) {
             return lease;
         }
         Optional<PendingAcquire> stay = stayAfter(caller, caller.refusal());
@@ -123,16 +125,23 @@ final class Waiters {
         return queues.isEmpty() ? null : queues.get(new Line(key, false));
     }
 
-    /** How a call goes on that has ended with this error, if it is to wait out a holder that seems to be dead. */
+    /** How a call goes on that has ended with this error, if it is to wait out a holder that seems to be dead, or a minimum hold that seems to be over. */
     Optional<PendingAcquire> stayAfter(PendingAcquire caller, @Nullable Throwable error) {
-        if (!caller.spec.waitsOutDeadHolder()
+        if (!mayStay(caller.spec)
                 || caller.waitsOutHolder()
                 || provider.isLockService() // its server ends the lock of a dead holder
                 || !(error instanceof LeaseHeldByOtherException held)) {
             return Optional.empty();
         }
+        if (!caller.spec.waitsOutDeadHolder() && !FailureDetector.isFinishedHold(held.record(), clock.wallTime())) {
+            return Optional.empty();
+        }
         return SuspectedDeadHolder.of(held.record(), clock.wallTime(), caller.timing.publishedTtl())
                 .map(holder -> new PendingAcquire(caller, holder));
+    }
+
+    private static boolean mayStay(LeaseSpec spec) {
+        return spec.waitsOutDeadHolder() || LeaseSpec.Copies.waitsOutFinishedHold(spec);
     }
 
     /** Waits until the caller is granted its key. Its thread runs the tries, so that no other one has to wake up. */

@@ -2,6 +2,7 @@ package io.leasehold.internal;
 
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
+import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -43,6 +44,11 @@ public final class FailureDetector {
     /** Whether the lease should have ended, if the holder's wall clock agrees with this one. */
     public static boolean isOverdue(LeaseRecord record, Instant now) {
         return !record.expiresAt().isAfter(now);
+    }
+
+    /** Whether the record is the rest of a minimum hold that should have ended. Nobody frees it if its process is gone. */
+    public static boolean isFinishedHold(LeaseRecord record, Instant now) {
+        return LeaseRules.isMinimumHold(record) && isOverdue(record, now);
     }
 
     /** Notes the record. True if its holder has missed a heartbeat, by this process's watching or by the holder's own wall clock. */

@@ -86,6 +86,12 @@ public final class LeaseSet implements AutoCloseable {
             throws InterruptedException {
         List<Lease> held = new ArrayList<>();
         try {
+            List<LeaseSpec> withHolds = specs.stream()
+                    .filter(LeaseSpec.Copies::waitsOutFinishedHold)
+                    .toList();
+            if (withHolds.size() > 1 && !client.isLockService()) {
+                observe(client, withHolds, Waits.unlimited(client)); // or the call could stay for one ttl at each key
+            }
             boolean hasWaited = false;
             for (LeaseSpec spec : specs) {
 

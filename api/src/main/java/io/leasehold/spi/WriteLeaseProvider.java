@@ -242,7 +242,8 @@ public interface WriteLeaseProvider extends LeaseProvider {
          * @param left of the caller's timeout
          * @param turns how many turns the caller can expect to see in that time. It gets a place only if fewer waiters are in front of it
          * @param missedTurns how many grants the caller has seen go to others
-         * @param waitsOutHolder whether it only stays because the holder seems to be dead, see {@link LeaseSpec#waitOutDeadHolder}
+         * @param waitsOutHolder whether it only stays because the holder seems to be dead, see {@link LeaseSpec#waitOutDeadHolder}. Also true
+         *     if it may take a {@link LeaseSpec#minimumHold} that should have ended after its own ttl
          */
         public record Patience(Duration left, long turns, long missedTurns, boolean waitsOutHolder) {
             /** Of a caller without a timeout that has waited for long. It takes any place that there is. */

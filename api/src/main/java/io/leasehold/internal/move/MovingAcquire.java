@@ -134,13 +134,13 @@ final class MovingAcquire {
 
     /** A part that is given back unused must not keep the key. */
     private LeaseSpec withoutMinimumHold() {
-        return spec.minimumHold(Duration.ZERO);
+        return LeaseSpec.Copies.waitingAs(spec, spec.minimumHold(Duration.ZERO));
     }
 
     /** The limits begin when the caller has both parts, and its listener hears of the holder in the old store. */
     private LeaseSpec forNewStore() {
         LeaseSpec part = LeaseSpec.Copies.partOf(spec, spec.key()).onHeldByOther(this::reportLater);
-        part = spec.waitsOutDeadHolder() ? part.waitOutDeadHolder() : part;
+        part = LeaseSpec.Copies.waitingAs(spec, part);
         return spec.reclaims() ? part.reclaimAs(holder) : part.holder(holder);
     }
 

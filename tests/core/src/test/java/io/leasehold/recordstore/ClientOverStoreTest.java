@@ -15,12 +15,15 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.TestStore.Fault;
 import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The client engine over this provider, on the machine's own clock. */
+/** The client engine over this provider, mostly on the machine's own clock. */
 @Timeout(180)
 @SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class ClientOverStoreTest {
@@ -57,6 +60,29 @@ class ClientOverStoreTest {
         held.close();
         try (Lease next = second.acquire(SPEC, PATIENCE)) {
             assertThat(next.token()).isGreaterThan(held.token());
+        }
+    }
+
+    @Test
+    void r17_2_oneTryOfANewClientFollowsAMinimumHoldThatIsOver() throws Exception {
+        Bench bench = new Bench();
+        LeaseSpec nightly = SPEC.minimumHold(Duration.ofHours(23));
+        for (int night = 0; night < 2; night++) {
+            try (LeaseClient client = LeaseClient.builder()
+                    .provider(bench.process())
+                    .clock(bench.clock)
+                    .requestExecutor(Runnable::run)
+                    .open()) {
+                FutureTask<Optional<Lease>> call = new FutureTask<>(() -> client.tryAcquire(nightly));
+                Thread caller = DaemonThreads.start("nightly", call);
+                await().until(() -> call.isDone() || caller.getState() == Thread.State.WAITING);
+                if (night > 0) {
+                    bench.clock.freeze(SPEC.ttl().plusSeconds(1)); // in one step, or the caller would try in between
+                    bench.clock.advance(Duration.ZERO);
+                }
+                call.get().orElseThrow().release();
+            }
+            bench.clock.advance(Duration.ofDays(1));
         }
     }
 

@@ -139,7 +139,8 @@ final class Application {
             return;
         }
         world.progress.asked(this);
-        if (timeout == 0 && !isShortLived) {
+        // a call that may stay would block its thread outside of virtual time
+        if (timeout == 0 && !isShortLived && scenario.minimumHold == 0) {
             tryOnce(asking);
             return;
         }

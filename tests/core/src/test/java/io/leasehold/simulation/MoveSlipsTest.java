@@ -271,6 +271,25 @@ class MoveSlipsTest {
     }
 
     @Test
+    void r17_2_aNewClientThatMovesFollowsAMinimumHoldThatIsOver() {
+        play(() -> {
+            old.scenario.hasAges = false;
+            next.scenario.hasAges = false;
+            LeaseSpec nightly = KEY.minimumHold(Duration.ofMinutes(10));
+            begin();
+            for (int night = 0; night < 4; night++) {
+                if (night == 2) {
+                    switchOver();
+                }
+                MoveProcess cron = moves.process();
+                cron.open(old, next).acquire(nightly, Duration.ZERO).release();
+                cron.crash();
+                moves.time.pass(700);
+            }
+        });
+    }
+
+    @Test
     void theSwitchWritesManyRecordsAtOnce() {
         play(() -> {
             LeaseAdmin admin = only(old).admin();

@@ -16,7 +16,9 @@ import io.leasehold.recipe.internal.slots.SlotSearch;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -63,6 +65,9 @@ public final class PermitCall {
 
     /** Of the permits that were seen taken, the one whose lease should end first. */
     private Optional<LeaseRecord> firstToEnd = Optional.empty();
+
+    /** The permits that the last search has found in a minimum hold that should have ended, and that were not asked for since. */
+    private final Deque<Integer> finishedHolds = new ArrayDeque<>(0);
 
     private interface State {
 
@@ -327,7 +332,7 @@ public final class PermitCall {
         }
     }
 
-    /** The client stays for a dead holder if the spec says so, and otherwise answers at once. */
+    /** The client stays for a dead holder or a finished minimum hold if the spec says so, and otherwise answers at once. */
     private final class LastTry implements State {
         private final CompletableFuture<Lease> permit;
 
@@ -336,12 +341,20 @@ public final class PermitCall {
         }
 
         @Override
-        public Optional<Lease> step() {
+        public Optional<Lease> step() throws InterruptedException {
             if (!permit.isDone()) {
                 return pauseFor(Waits.FOREVER);
             }
             state = new Arriving(); // the permit is the caller's now, and must not be withdrawn
-            return Optional.of(resultOf(permit));
+            try {
+                return Optional.of(resultOf(permit));
+            } catch (LeaseHeldByOtherException e) {
+                if (finishedHolds.isEmpty()) {
+                    throw e;
+                }
+                return tryLast(
+                        Optional.empty()); // another caller was faster; the other holds have been watched for as long
+            }
         }
 
         @Override
@@ -351,7 +364,8 @@ public final class PermitCall {
     }
 
     private Optional<Lease> tryLast(Optional<Integer> seenFree) throws InterruptedException {
-        int number = seenFree.or(() -> firstToEnd.map(permit -> SlotAllocator.numberOf(permit.key())))
+        int number = seenFree.or(() -> Optional.ofNullable(finishedHolds.poll()))
+                .or(() -> firstToEnd.map(permit -> SlotAllocator.numberOf(permit.key())))
                 .orElse(0);
         end();
         return enter(new LastTry(ask(forWork(number))));
@@ -376,6 +390,10 @@ public final class PermitCall {
         firstToEnd = search.held().stream()
                 .min(Comparator.comparing(LeaseRecord::expiresAt))
                 .or(() -> firstToEnd);
+        finishedHolds.clear();
+        search.held().stream()
+                .filter(slots::staysForHold)
+                .forEach(held -> finishedHolds.add(SlotAllocator.numberOf(held.key())));
         permit.ifPresent(taken -> passOn(search.free()));
         return permit;
     }
@@ -398,7 +416,7 @@ public final class PermitCall {
     /** Begins to wait for a key for the time that is left. */
     private CompletableFuture<Lease> ask(LeaseSpec spec) throws InterruptedException {
         Duration left = wait.left();
-        if (left.isZero() && !keys.spec().waitsOutDeadHolder()) {
+        if (left.isZero() && !keys.spec().waitsOutDeadHolder() && !LeaseSpec.Copies.waitsOutFinishedHold(keys.spec())) {
             try {
                 return CompletableFuture.completedFuture(client.acquire(keys.waiting(spec), left));
             } catch (LeaseHeldByOtherException e) {

@@ -32,6 +32,8 @@ public final class PermitCountCheck {
     /** The attribute of a holder of the queue's key who waits for no permit. */
     static final String NOTING = "leasehold.noting";
 
+    private static final Duration SLACK = Duration.ofSeconds(2);
+
     private final SlotAllocator slots;
     private final DerivedKeys keys;
     private final PermitCount count;
@@ -90,10 +92,19 @@ public final class PermitCountCheck {
             return Durations.min(pause, wait.left());
         } else if (!conflicts.isSilent(other)) {
             throw conflicts.mismatch(other);
-        } else if (!keys.spec().waitsOutDeadHolder()) {
+        } else if (!keys.spec().waitsOutDeadHolder() && !staysForHold(other)) {
             throw slots.detector.see(other).refusal(slots.client.clock());
         }
         return pause;
+    }
+
+    /** The stay has a limit, because a store that tells ages keeps the hold if this wall clock is wrong. */
+    private boolean staysForHold(LeaseRecord other) {
+        return slots.staysForHold(other)
+                && wait.elapsed()
+                                .minus(wait.timeout())
+                                .compareTo(keys.spec().ttl().plus(SLACK))
+                        < 0;
     }
 
     private void note() throws InterruptedException {

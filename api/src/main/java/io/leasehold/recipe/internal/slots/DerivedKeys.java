@@ -64,8 +64,7 @@ public record DerivedKeys(LeaseSpec spec, Kind kind, Set<Part> lasting) {
 
     /** Adds what the application has said about waiting. */
     public LeaseSpec waiting(LeaseSpec derived) {
-        LeaseSpec told = derived.onHeldByOther(spec.onHeldByOther());
-        return spec.waitsOutDeadHolder() ? told.waitOutDeadHolder() : told;
+        return LeaseSpec.Copies.waitingAs(spec, derived.onHeldByOther(spec.onHeldByOther()));
     }
 
     /** The application gets the lease now: its minimum hold and its limit begin. Releases it if that fails. */

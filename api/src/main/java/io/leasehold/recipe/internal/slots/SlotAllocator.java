@@ -11,6 +11,7 @@ import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeKey.Part;
 import java.lang.ref.WeakReference;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -153,6 +154,13 @@ public final class SlotAllocator {
         return detector.isSilent(held)
                 || keys.reclaims(held)
                 || client.traits().capabilities().contains(Capability.INSTANT_TAKEOVER);
+    }
+
+    /** Whether the record is a minimum hold that should have ended, and the spec lets a call stay for that. */
+    public boolean staysForHold(LeaseRecord held) {
+        return LeaseSpec.Copies.waitsOutFinishedHold(keys.spec())
+                && FailureDetector.isFinishedHold(
+                        held, Instant.ofEpochMilli(client.clock().wallMillis()));
     }
 
     /** False if the ttl of the record's lease has provably passed. Its key is then freed. */
