@@ -141,6 +141,8 @@
     <module.name/>
     <!-- What doclint checks in the public API. A tag that only repeats a name helps nobody, so none is required. -->
     <javadoc.doclint>all,-missing</javadoc.doclint>
+    <!-- The packages that docs/compatibility.md calls internal. japicmp and JavaSurface have the same rule. -->
+    <javadoc.internal>*.internal:*.internal.*:io.leasehold.client:io.leasehold.client.*:io.leasehold.cli.*</javadoc.internal>
     <!-- The tests of ./verify, as an expression of tags: none, unless a module sets these two. The profile "rest" runs all others. -->
     <fast.skip>true</fast.skip>
     <fast.groups>none() &amp; any()</fast.groups>
@@ -670,7 +672,7 @@
             <failOnError>true</failOnError>
             <failOnWarnings>true</failOnWarnings>
             <show>protected</show>
-            <excludePackageNames>io.leasehold.internal</excludePackageNames>
+            <excludePackageNames>${javadoc.internal}</excludePackageNames>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <!-- By class path: not every library we use would do as a module. -->
@@ -984,7 +986,7 @@
               <doctitle>Leasehold ${project.version}</doctitle>
               <windowtitle>Leasehold</windowtitle>
               <bottom><![CDATA[<a href="{@docRoot}/../index.html">The Leasehold manual</a>]]></bottom>
-              <excludePackageNames>*.internal:*.internal.*:io.leasehold.client:io.leasehold.raft.protocol</excludePackageNames>
+              <excludePackageNames>${javadoc.internal}:io.leasehold.raft.protocol</excludePackageNames>
               <groups>
                 <group>
                   <title>For applications</title>
@@ -1073,8 +1075,8 @@
                 <excludes>
                   <!-- The implementation of LeaseClient. -->
                   <exclude>io.leasehold.client</exclude>
-                  <exclude>io.leasehold.internal</exclude>
-                  <exclude>io.leasehold.recipe.internal</exclude>
+                  <!-- With their subpackages. -->
+                  <exclude>*.internal</exclude>
                 </excludes>
                 <!-- What is not published, and generated code. -->
                 <excludeModules>

@@ -59,7 +59,6 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <configuration>
             <!-- Without the internal packages, the alphabet puts those for applications first. -->
-            <excludePackageNames>io.leasehold.client:io.leasehold.internal:io.leasehold.internal.*:io.leasehold.recipe.internal:io.leasehold.recipe.internal.*</excludePackageNames>
             <groups>
               <group>
                 <title>For applications</title>

@@ -89,13 +89,12 @@ class Baseline {
         }
         if (name.equals("file")) { // these do not depend on the store
             keepHistory(release, saved);
-            play(release, "moves", "file:", saved);
-            Zip.save(saved.resolve(MoveScenario.DIRECTORY), saved.resolve(Sample.MOVES));
+            play(release, "moves", "file:", work); // a move stores its path, which must not be that of the checkout
+            Zip.save(work.resolve(MoveScenario.DIRECTORY), saved.resolve(Sample.MOVES));
             Zip.save(saved.resolve(GateScenario.LARGE), saved.resolve(Sample.LARGE_GATE));
         }
         for (String scratch : List.of(
                 "history",
-                MoveScenario.DIRECTORY,
                 ManifestScenario.NAME + ".drafts",
                 GateScenario.LARGE,
                 GateScenario.PLAIN + ".lock",

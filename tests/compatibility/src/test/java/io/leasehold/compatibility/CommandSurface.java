@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -32,11 +33,14 @@ final class CommandSurface {
 
     /** The command has no Java API. */
     private static CommandLine root() throws ReflectiveOperationException {
-        Class<?> console = Class.forName("io.leasehold.cli.Console");
+        Method all = Stream.of(Class.forName(Build.MAIN).getDeclaredMethods())
+                .filter(method -> method.getName().equals("all"))
+                .findFirst()
+                .orElseThrow();
+        Class<?> console = all.getParameterTypes()[0]; // its package is internal, and may differ between releases
         Constructor<?> constructor =
                 console.getDeclaredConstructor(PrintStream.class, PrintStream.class, String[].class);
         constructor.setAccessible(true);
-        Method all = Class.forName(Build.MAIN).getDeclaredMethod("all", console);
         all.setAccessible(true);
         return (CommandLine) all.invoke(null, constructor.newInstance(System.out, System.err, new String[0]));
     }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.asm.ClassReader;
 
@@ -29,6 +30,9 @@ final class JavaSurface {
 
     /** Generated code: {@link RaftSurface} lists what it is generated from. */
     private static final String GENERATED = "leasehold-raft-protocol";
+
+    /** Finds the types that are public only for our own code, exported or not. The root POM has the same rule for japicmp and Javadoc. */
+    private static final Pattern INTERNAL = Pattern.compile("io\\.leasehold\\.(cli|(\\w+\\.)*internal)\\.");
 
     private static final Set<String> OF_EVERY_OBJECT = Set.of("equals", "hashCode", "toString");
 
@@ -54,7 +58,7 @@ final class JavaSurface {
             throws IOException, ClassNotFoundException {
         List<String> lines = new ArrayList<>();
         for (String name : classes) {
-            if (mayBeVisible(name, loader)) {
+            if (!INTERNAL.matcher(name).find() && mayBeVisible(name, loader)) {
                 Class<?> type = Class.forName(name, false, loader);
                 if (isVisible(type)) {
                     lines.addAll(new JavaSurface(type).list(artifact));
@@ -179,6 +183,7 @@ final class JavaSurface {
 
     private static boolean isVisible(Class<?> type) {
         return isVisible(type.getModifiers())
+                && !INTERNAL.matcher(type.getName()).find()
                 && (type.getEnclosingClass() == null || isVisible(type.getEnclosingClass()));
     }
 

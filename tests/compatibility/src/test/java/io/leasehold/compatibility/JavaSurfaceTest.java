@@ -102,9 +102,25 @@ class JavaSurfaceTest {
                 .startsWith(type + " is no new public type: remove it from");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"internal", "internal.sql", "spring.internal", "raft.member.internal.storage", "cli.web"})
+    void anInternalPackageIsNoPromise(String name) throws Exception {
+        assertThat(surface("io.leasehold." + name, "public class A {}")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"spring.boot", "international", "clickhouse"})
+    void anyOtherPackageIsGuarded(String name) throws Exception {
+        assertThat(surface("io.leasehold." + name, "public class A {}")).contains("." + name + ".A: class in test");
+    }
+
     private List<String> surface(String source) throws Exception {
+        return surface("io.leasehold", source);
+    }
+
+    private List<String> surface(String packageName, String source) throws Exception {
         Path classes = Files.createTempDirectory(directory, "classes");
-        Path file = Files.writeString(classes.resolve("A.java"), "package io.leasehold; " + source);
+        Path file = Files.writeString(classes.resolve("A.java"), "package " + packageName + "; " + source);
         String[] arguments = {"-proc:none", "-cp", classes.toString(), "-d", classes.toString(), file.toString()};
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
                 .isZero();

@@ -135,8 +135,10 @@ class StoredMovesTest {
         return facts;
     }
 
-    /** The ids are random, and the address of the old store is a hash of its directory. */
+    /** The ids are random, and the old store is named by its directory and by a hash of that. */
     private static String withoutIds(String value) {
-        return value.replaceAll("[0-9a-f]{32}", "ID").replaceAll("[0-9a-f]{8}-[0-9a-f-]{27}", "ADDRESS");
+        return value.replaceAll("[0-9a-f]{32}", "ID")
+                .replaceAll("[0-9a-f]{8}-[0-9a-f-]{27}", "ADDRESS")
+                .replaceAll("^file:/.*/old$", "file:OLD");
     }
 }
