@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -46,7 +47,7 @@ final class EtcdConnection implements AutoCloseable {
     private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
 
-    /** A bad certificate or host name does not pass, but another member may not have it. */
+    /** How long a request is tried if every member has a bad certificate or host name. */
     private static final Duration SEARCH_AFTER_BAD_SETUP = Duration.ofSeconds(2);
 
     /** What the calls of a request are sent with. */
@@ -171,12 +172,18 @@ final class EtcdConnection implements AutoCloseable {
 
     /** Blocks until that client or its successor has answered a probe. False if the deadline comes first. */
     private boolean awaitMember(EtcdClient doubted, Deadline deadline) throws InterruptedException {
+        return awaitMember(doubted, deadline, () -> false);
+    }
+
+    private boolean awaitMember(EtcdClient doubted, Deadline deadline, BooleanSupplier isHopeless)
+            throws InterruptedException {
         if (members == null) {
             return true;
         }
         CompletableFuture<Void> answering = members.doubt(doubted, deadline.timeout());
-        while (!isDoneWithin(answering, Durations.min(deadline.left(), members.untilNextRound()))) {
-            if (deadline.isOver()) {
+        while (!isDoneWithin(
+                answering, Durations.min(deadline.left(), Durations.min(LONGEST_PAUSE, members.untilNextRound())))) {
+            if (deadline.isOver() || isHopeless.getAsBoolean()) {
                 return false;
             }
             answering = answering.isDone() ? answering : members.doubt(doubted, deadline.timeout());
@@ -251,10 +258,18 @@ final class EtcdConnection implements AutoCloseable {
 
         private boolean awaitRepetition(Throwable failure, Duration pause) throws InterruptedException {
             TimeUnit.NANOSECONDS.sleep(Durations.min(pause, deadline.left()).toNanos());
-            boolean isAnswering = EtcdErrors.isBadSetup(failure)
-                    ? members != null && awaitMember(sent.client, deadline.atMost(SEARCH_AFTER_BAD_SETUP))
-                    : awaitMember(sent.client, deadline);
+            boolean isAnswering =
+                    EtcdErrors.isBadSetup(failure) ? awaitMemberAfterBadSetup() : awaitMember(sent.client, deadline);
             return isAnswering && !deadline.isOver();
+        }
+
+        /** A pod that is down has no name either. So only a bad setup of all members is taken for a mistake that waiting cannot fix. */
+        private boolean awaitMemberAfterBadSetup() throws InterruptedException {
+            if (members == null) {
+                return false;
+            }
+            Deadline shortest = Members.after(SEARCH_AFTER_BAD_SETUP);
+            return awaitMember(sent.client, deadline, () -> shortest.isOver() && members.allHaveBadSetup());
         }
 
         void cancel() {

@@ -41,8 +41,12 @@ final class EtcdErrors {
     /** A member refuses a Txn with this only before it proposes it, and only if the call asks for a leader. */
     private static final String NO_LEADER = "etcdserver: no leader";
 
+    /** gRPC's text for a call that still waited for the name server when the client left that member for another. */
+    private static final String LEFT_WHILE_RESOLVING = "Channel is forcefully shutdown";
+
     /** Errors that pass although their code does not say so. After one about the token, the driver asks for a new token with the next request. */
     private static final Set<String> PASSING = Set.of(
+            LEFT_WHILE_RESOLVING,
             "etcdserver: too many requests",
             "etcdserver: not capable",
             INVALID_TOKEN,

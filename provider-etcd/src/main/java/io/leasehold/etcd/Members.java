@@ -8,9 +8,11 @@ import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
@@ -59,6 +61,7 @@ final class Members implements AutoCloseable {
 
     // guarded by this
     private final Map<String, EtcdClient> candidates = new HashMap<>();
+    private final Set<String> withBadSetup = new HashSet<>();
     private boolean isCurrentProbed;
     private boolean isFirstProbe;
     private Deadline nextRound = after(Duration.ZERO);
@@ -123,6 +126,7 @@ final class Members implements AutoCloseable {
                 pause = rounds.next();
                 isFirstProbe = true;
                 lastFailure = null;
+                withBadSetup.clear();
                 addCurrent(toProbe);
             } else if (nextRound.isOver()) {
                 nextRound = after(pause);
@@ -140,6 +144,11 @@ final class Members implements AutoCloseable {
     /** Why no member is answering; empty if the probes only hang. */
     Optional<Throwable> lastFailure() {
         return Optional.ofNullable(lastFailure);
+    }
+
+    /** Whether the last probe of each member has failed for its name or a certificate. */
+    synchronized boolean allHaveBadSetup() {
+        return withBadSetup.containsAll(targets);
     }
 
     synchronized Duration untilNextRound() {
@@ -175,6 +184,7 @@ final class Members implements AutoCloseable {
             if (isFirst) {
                 CompletableFuture<Void> unusedToo = doubt(client, timeout);
             } else {
+                noteSetup(client, EtcdErrors.isBadSetup(failure));
                 drop(client);
             }
         });
@@ -191,6 +201,16 @@ final class Members implements AutoCloseable {
         }
         nextRound = after(Duration.ZERO);
         return true;
+    }
+
+    private synchronized void noteSetup(EtcdClient probed, boolean isBad) {
+        candidates.forEach((target, candidate) -> {
+            if (candidate == probed && isBad) {
+                withBadSetup.add(target);
+            } else if (candidate == probed) {
+                withBadSetup.remove(target);
+            }
+        });
     }
 
     private void drop(EtcdClient candidate) {

@@ -65,6 +65,7 @@ class EtcdErrorsTest {
                 error(Status.FAILED_PRECONDITION, "etcdserver: not capable"),
                 error(Status.DEADLINE_EXCEEDED, "deadline exceeded after 0.9s [waiting_for_connection]"),
                 error(Status.CANCELLED, "context cancelled"),
+                error(Status.CANCELLED, "Channel is forcefully shutdown"),
                 error(Status.UNKNOWN, "too many requests"),
                 error(Status.INTERNAL, "http2 exception"),
                 error(Status.RESOURCE_EXHAUSTED, "gRPC message exceeds maximum size 4194304: 5000000"),
