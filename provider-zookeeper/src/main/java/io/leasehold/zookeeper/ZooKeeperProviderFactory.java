@@ -179,7 +179,7 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
     }
 
     private static ZKClientConfig clientConfiguration(ProviderSettings given) {
-        ZKClientConfig configuration = new ZKClientConfig();
+        ZKClientConfig configuration = new ClientConfiguration();
         String section = given.get(SASL);
         if (!section.isEmpty()) {
             requireSection(section);
