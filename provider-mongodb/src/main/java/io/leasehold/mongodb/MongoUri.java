@@ -103,6 +103,7 @@ final class MongoUri {
                 .retryWrites(false)
                 .retryReads(false);
         DriverTimeouts.limit(client);
+        TlsServerNames.applyTo(client);
         return client.build();
     }
 
