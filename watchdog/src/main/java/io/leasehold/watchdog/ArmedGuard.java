@@ -12,7 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a {@link KillTimer} at the end of one lease's validity, and tells the work to stop before. It polls on a thread of its own, because the client's
- * events queue behind the application's listeners. If that thread fails, the timer stays where it is.
+ * events queue behind the application's listeners. If that thread fails, the timer stays where it is. After an {@link OutOfMemoryError}, each step
+ * but the application's callback is tried again.
  */
 final class ArmedGuard implements Watch {
 
@@ -26,8 +27,17 @@ final class ArmedGuard implements Watch {
     private final Lease lease;
     private final UnaryOperator<Duration> graceOfValidity;
     private final Runnable stop;
-    private final KillTimer timer = new KillTimer();
+    private final KillTimer timer;
     private volatile boolean isClosed;
+
+    // made ahead, because the heap may be full when they are needed
+    private final Thread stopper;
+    private final Thread warner;
+
+    // written only by the thread that polls
+    private boolean hasAsked;
+    private boolean hasWarned;
+    private Duration remainingWhenAsked = Duration.ZERO;
 
     /** The most that has remained of the lease. One thread at a time uses it. */
     private Duration validity = Duration.ZERO;
@@ -36,12 +46,17 @@ final class ArmedGuard implements Watch {
         this.lease = lease;
         this.graceOfValidity = graceOfValidity;
         this.stop = stop;
+        this.stopper = DaemonThreads.of("leasehold-guard-stop-" + lease.key(), this::askToStop);
+        // another thread, because a log that blocks may not use up the grace period
+        this.warner = DaemonThreads.of("leasehold-guard-log", this::warn);
+        this.timer = new KillTimer();
     }
 
     static ArmedGuard arm(Lease lease, UnaryOperator<Duration> graceOfValidity, Runnable stop) {
         lease.requireHeld(graceOfValidity.apply(Duration.ZERO));
         ArmedGuard guard = new ArmedGuard(lease, graceOfValidity, stop);
         try {
+            LockSupport.parkNanos(0); // links the pause after a full heap, which needs memory the first time
             Duration unused = guard.moveTimer();
             lease.requireHeld(Duration.ZERO); // a lease that has ended meanwhile has not set the timer
             DaemonThreads.start("leasehold-guard-" + lease.key(), guard::follow);
@@ -54,17 +69,34 @@ final class ArmedGuard implements Watch {
 
     /** Goes on after the work was told to stop: if heartbeats are confirmed again, it has more time. */
     private void follow() {
-        boolean hasAsked = false;
         while (!isClosed) {
-            Duration remaining = moveTimer();
-            if (!hasAsked && remaining.minus(POLL_PERIOD).compareTo(graceOfValidity.apply(validity)) <= 0) {
-                hasAsked = true;
-                DaemonThreads.start("leasehold-guard-stop-" + lease.key(), () -> askToStop(remaining));
+            try {
+                Duration remaining = moveTimer();
+                askIfDue(remaining);
+                if (remaining.isZero()) {
+                    return;
+                }
+            } catch (OutOfMemoryError e) {
+                // The next poll tries again. If the heap stays full, the timer kills in time.
             }
-            if (remaining.isZero()) {
-                return;
-            }
-            LockSupport.parkNanos(POLL_PERIOD.toNanos());
+            pause();
+        }
+    }
+
+    private static void pause() {
+        LockSupport.parkNanos(POLL_PERIOD.toNanos());
+    }
+
+    /** A thread whose start has failed can be started again. */
+    private void askIfDue(Duration remaining) {
+        if (!hasAsked && !isClosed && remaining.minus(POLL_PERIOD).compareTo(graceOfValidity.apply(validity)) <= 0) {
+            remainingWhenAsked = remaining;
+            stopper.start();
+            hasAsked = true;
+        }
+        if (hasAsked && !hasWarned) {
+            warner.start();
+            hasWarned = true;
         }
     }
 
@@ -83,25 +115,40 @@ final class ArmedGuard implements Watch {
         return remaining;
     }
 
-    private void askToStop(Duration remaining) {
-        if (isClosed) {
-            return;
-        }
-        // on another thread, because a log that blocks may not use up the grace period
-        DaemonThreads.start(
-                "leasehold-guard-log",
-                () -> LOG.warn(
-                        "the watchdog tells the work of '{}' to stop, because its lease {}. If the work does not stop in time, the kernel kills"
-                                + " this process with exit code 137",
-                        lease.key(),
-                        remaining.isZero() ? "has ended" : "ends in " + Durations.rounded(remaining)));
+    private void askToStop() {
         try {
             if (!isClosed) {
                 stop.run();
             }
         } catch (RuntimeException | Error e) {
-            LOG.error("the stop callback of '{}' failed; the watchdog stays armed", lease.key(), e);
+            report(e);
         }
+    }
+
+    private void report(Throwable failure) {
+        do {
+            try {
+                LOG.error("the stop callback of '{}' failed; the watchdog stays armed", lease.key(), failure);
+                return;
+            } catch (OutOfMemoryError e) {
+                pause();
+            }
+        } while (!isClosed);
+    }
+
+    private void warn() {
+        do {
+            try {
+                LOG.warn(
+                        "the watchdog tells the work of '{}' to stop, because its lease {}. If the work does not stop in time, the kernel kills"
+                                + " this process with exit code 137",
+                        lease.key(),
+                        remainingWhenAsked.isZero() ? "has ended" : "ends in " + Durations.rounded(remainingWhenAsked));
+                return;
+            } catch (OutOfMemoryError e) {
+                pause();
+            }
+        } while (!isClosed);
     }
 
     @Override

@@ -29,6 +29,13 @@ final class KillTimer implements AutoCloseable {
     private static final class Libc {
         static final NativeLibrary WITH_TIMERS = load();
 
+        static {
+            Native.register(Libc.class, WITH_TIMERS);
+        }
+
+        /** Unlike other calls through JNA, this needs no heap. So work that an {@link OutOfMemoryError} ends can disarm its timer. */
+        static native int timer_delete(long id);
+
         private static NativeLibrary load() {
             NativeLibrary process = NativeLibrary.getProcess();
             try {
@@ -51,13 +58,14 @@ final class KillTimer implements AutoCloseable {
 
     /** Throws {@link UnsupportedOperationException} with the reason, unless a timer can kill this process. */
     static void requireSupported() {
-        String system = System.getProperty("os.name", "");
-        if (!system.equals("Linux")) {
-            throw new UnsupportedOperationException("the watchdog needs Linux, and this is " + system);
+        if (!isLinux()) {
+            throw new UnsupportedOperationException(
+                    "the watchdog needs Linux, and this is " + System.getProperty("os.name", ""));
         }
         if (ProcessHandle.current().pid() == 1) {
             throw new UnsupportedOperationException(
-                    "the watchdog cannot kill this JVM, because it is PID 1; start it with tini, or with 'docker run --init'");
+                    "the watchdog cannot kill this JVM, because it is PID 1; start it with tini, or with 'docker run --init'."
+                            + " In Kubernetes, set 'shareProcessNamespace: true' in the pod's spec");
         }
         try {
             if (Native.POINTER_SIZE != Long.BYTES) {
@@ -72,6 +80,10 @@ final class KillTimer implements AutoCloseable {
         } catch (IllegalStateException e) {
             throw new UnsupportedOperationException(e.getMessage(), e);
         }
+    }
+
+    static boolean isLinux() {
+        return "Linux".equals(System.getProperty("os.name"));
     }
 
     /** The time since the boot. */
@@ -92,15 +104,21 @@ final class KillTimer implements AutoCloseable {
     @Override
     public synchronized void close() {
         if (!isDeleted) {
-            call("timer_delete", id);
+            if (Libc.timer_delete(id) != 0) {
+                throw refusal("timer_delete");
+            }
             isDeleted = true;
         }
     }
 
     private static void call(String function, Object... arguments) {
         if (Libc.WITH_TIMERS.getFunction(function).invokeInt(arguments) != 0) {
-            throw new IllegalStateException("the kernel refuses the watchdog's " + function + " with errno "
-                    + Native.getLastError() + "; check 'ulimit -i' and the seccomp profile");
+            throw refusal(function);
         }
+    }
+
+    private static IllegalStateException refusal(String function) {
+        return new IllegalStateException("the kernel refuses the watchdog's " + function + " with errno "
+                + Native.getLastError() + "; check 'ulimit -i' and the seccomp profile");
     }
 }

@@ -72,13 +72,22 @@ public final class Watchdog implements WorkGuard {
         return new Watchdog(Optional.of(grace));
     }
 
-    /** Tells whether {@link #create()} works in this process, for an application that may run without a watchdog on a developer's machine. */
+    /**
+     * Tells whether {@link #create()} works in this process. If not, it logs the reason, on Linux as a warning.
+     *
+     * <p>Do not use it to skip the guard: it is also false in a container whose JVM is PID 1, so production would run unguarded. Let a setting of your
+     * application turn the watchdog off on a developer's machine.
+     */
     public static boolean isSupported() {
         try {
             KillTimer.requireSupported();
             return true;
         } catch (UnsupportedOperationException e) {
-            LOG.info("{}", e.getMessage());
+            if (KillTimer.isLinux()) {
+                LOG.warn("no watchdog can guard this process: {}", e.getMessage());
+            } else {
+                LOG.info("{}", e.getMessage());
+            }
             return false;
         }
     }

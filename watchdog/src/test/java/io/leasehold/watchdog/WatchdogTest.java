@@ -35,6 +35,10 @@ class WatchdogTest {
 
     /** Returns what the process has printed. */
     private String play(int exitCode, String trouble, boolean stops, String... jvm) throws Exception {
+        return run(exitCode, GuardedProcess.class, List.of(trouble, Boolean.toString(stops)), jvm);
+    }
+
+    private String run(int exitCode, Class<?> program, List<String> arguments, String... jvm) throws Exception {
         List<String> command = new ArrayList<>(List.of(jvm));
         command.addAll(List.of(
                 "-XX:TieredStopAtLevel=1",
@@ -42,9 +46,8 @@ class WatchdogTest {
                 "-XX:-UsePerfData",
                 "-cp",
                 System.getProperty("java.class.path"),
-                GuardedProcess.class.getName(),
-                trouble,
-                Boolean.toString(stops)));
+                program.getName()));
+        command.addAll(arguments);
         Path output = directory.resolve("output.log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -95,6 +98,29 @@ class WatchdogTest {
                 .contains("UnsupportedOperationException", reason);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"poll", "close", "stop", "warn"})
+    void aMomentOfFullHeapKillsNobody(String step) throws Exception {
+        assertThat(run(0, FullHeapProcess.class, List.of(step), JAVA, "-Xmx16m"))
+                .contains("survived");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-Dos.name=Plan9, INFO .*needs Linux", "-Djna.tmpdir=/dev/null, WARN .*cannot load JNA"})
+    void aMissingWatchdogIsAWarningOnlyOnLinux(String option, String line) throws Exception {
+        assertThat(run(0, AsksForSupport.class, List.of(), JAVA, "-Djna.nosys=true", option))
+                .contains("supported: false")
+                .containsPattern(line);
+    }
+
+    static final class AsksForSupport {
+        private AsksForSupport() {}
+
+        public static void main(String[] arguments) {
+            System.out.println("supported: " + Watchdog.isSupported());
+        }
+    }
+
     @Test
     void aJvmThatIsPidOneIsRefused() throws Exception {
         assumeTrue(
@@ -103,7 +129,8 @@ class WatchdogTest {
                                 .waitFor()
                         == 0,
                 "needs a PID namespace");
-        assertThat(play(1, "none", false, "unshare", "--pid", "--fork", JAVA)).contains("PID 1", "tini");
+        assertThat(play(1, "none", false, "unshare", "--pid", "--fork", JAVA))
+                .contains("PID 1", "tini", "shareProcessNamespace");
     }
 
     @Test
