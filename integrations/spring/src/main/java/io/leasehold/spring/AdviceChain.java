@@ -43,6 +43,10 @@ final class AdviceChain {
         return new AdviceChain((ProxyMethodInvocation) call, all.subList(all.lastIndexOf(lease) + 1, all.size()));
     }
 
+    boolean hasSecurity() {
+        return links.stream().map(Link::advice).anyMatch(AdviceKind::isSecurity);
+    }
+
     List<Object> all(AdviceKind kind) {
         return select(links.stream(), kind);
     }

@@ -22,7 +22,7 @@ enum AdviceKind {
 
     static AdviceKind of(Object advice) {
         String type = advice.getClass().getName();
-        if (type.startsWith("org.springframework.security.")) {
+        if (isSecurity(advice)) {
             // Spring Security wraps all its interceptors in one class, so only the pointcut tells them apart
             return ofSecurity(advice instanceof PointcutAdvisor advisor ? type + advisor.getPointcut() : type);
         } else if (advice instanceof ExposeInvocationInterceptor
@@ -32,6 +32,10 @@ enum AdviceKind {
         return TypeNames.isA(advice, "org.springframework.validation.beanvalidation.MethodValidationInterceptor")
                 ? VALIDATION
                 : ASPECT;
+    }
+
+    static boolean isSecurity(Object advice) {
+        return advice.getClass().getName().startsWith("org.springframework.security.");
     }
 
     private static AdviceKind ofSecurity(String description) {

@@ -34,9 +34,7 @@ final class ReactiveCall {
         this.method = request.method();
         this.key = request.key();
         this.request = request;
-        this.login = advice.all(AdviceKind.PERMISSION).isEmpty()
-                ? Optional.empty()
-                : Optional.of(new CallerLogin(method.beans()));
+        this.login = advice.hasSecurity() ? Optional.of(new CallerLogin(method.beans())) : Optional.empty();
         this.admission = admission;
         this.onBegin = onBegin;
     }
@@ -127,7 +125,7 @@ final class ReactiveCall {
      * Lets the transaction in which the method's body runs keep the lease. If the method's advice has begun it, the subscription outlasts it, except that a
      * cancellation does not wait for a commit. So only that commit keeps the lease, and no key depends on the report of a rollback, which Spring can lose.
      */
-    private static UnaryOperator<Context> joiningTransaction(Holding holding, ContextView caller) {
+    private UnaryOperator<Context> joiningTransaction(Holding holding, ContextView caller) {
         OwnTransaction own = new OwnTransaction(holding);
         boolean isOfCaller = CallerTransaction.isActive(caller) && !caller.hasKey(own);
         return body -> {
@@ -135,7 +133,7 @@ final class ReactiveCall {
                 boolean unused = keep(transactionOf(body), holding);
                 return body;
             }
-            return CallerTransaction.keepDuringCommit(body, holding) ? body.put(own, true) : body;
+            return CallerTransaction.keepDuringCommit(body, method, holding) ? body.put(own, true) : body;
         };
     }
 
@@ -151,8 +149,8 @@ final class ReactiveCall {
         return transaction.isPresent() && transaction.get().keep(holding);
     }
 
-    private static Optional<CallerTransaction> transactionOf(ContextView context) {
-        return LeaseScope.HAS_TRANSACTIONS ? CallerTransaction.join(context) : Optional.empty();
+    private Optional<CallerTransaction> transactionOf(ContextView context) {
+        return LeaseScope.HAS_TRANSACTIONS ? CallerTransaction.join(context, method) : Optional.empty();
     }
 
     /** Asks for the key as soon as it is made, so that its end also finds a grant that comes with a cancellation. */

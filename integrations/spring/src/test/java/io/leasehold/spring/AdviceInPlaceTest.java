@@ -181,6 +181,12 @@ class AdviceInPlaceTest {
             return items;
         }
 
+        @PreFilter("filterObject == authentication.name")
+        @Leased(value = "k", waitFor = "1m")
+        public Mono<List<String>> filteredLater(List<String> names) {
+            return Mono.just(names);
+        }
+
         @PreAuthorize("#fence.key() == 'k'")
         @Leased("k")
         public Flux<String> fenced(Fence fence) {
@@ -302,6 +308,18 @@ class AdviceInPlaceTest {
     @Test
     void argumentsAreFilteredOnlyUnderTheLease() {
         assertThat(shop(Servlet.class).filtered(new ArrayList<>(List.of("a")))).containsExactly("a");
+    }
+
+    @Test
+    void theFilterOfAReactiveMethodSeesItsCaller() throws Exception {
+        Shop shop = shop(Servlet.class);
+        CompletableFuture<List<String>> names;
+        try (Lease busy = client().acquire("k")) {
+            SecurityContextHolder.getContext().setAuthentication(admin());
+            names = shop.filteredLater(new ArrayList<>(List.of("ann", "bob"))).toFuture();
+            SecurityContextHolder.clearContext();
+        }
+        assertThat(names).succeedsWithin(MAX_WAIT).isEqualTo(List.of("ann"));
     }
 
     @Test

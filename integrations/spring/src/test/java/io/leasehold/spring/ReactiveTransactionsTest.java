@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
 import java.time.Duration;
@@ -54,6 +55,7 @@ class ReactiveTransactionsTest {
         final CompletableFuture<Void> isEnding = new CompletableFuture<>();
         final CompletableFuture<Void> mayEnd = new CompletableFuture<>();
         final AtomicInteger commits = new AtomicInteger();
+        volatile boolean rollsBackAtOnce;
 
         @Override
         protected Object doGetTransaction(TransactionSynchronizationManager state) {
@@ -79,7 +81,7 @@ class ReactiveTransactionsTest {
 
         @Override
         protected Mono<Void> doRollback(TransactionSynchronizationManager state, GenericReactiveTransaction status) {
-            return end();
+            return rollsBackAtOnce ? Mono.empty() : end();
         }
     }
 
@@ -87,6 +89,11 @@ class ReactiveTransactionsTest {
         @Leased("k")
         Mono<Fence> once(Mono<?> work, Fence fence) {
             return work.thenReturn(fence);
+        }
+
+        @Leased(value = "k", interrupt = false)
+        Mono<Void> uninterrupted() {
+            return Mono.empty();
         }
 
         @Leased(value = "k", waitFor = "1m")
@@ -219,6 +226,62 @@ class ReactiveTransactionsTest {
             mayCommit.complete(null);
             assertThat(result).succeedsWithin(MAX_WAIT);
             assertThat(client.held()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLostLeaseStopsTheCallersCommitIfItWouldInterruptTheMethod(boolean interrupts) {
+        manager.mayEnd.complete(null);
+        Mono<?> loss = Mono.fromCompletionStage(() -> {
+            Lease lease = client.held().get(0);
+            lease.holdAtMostFor(Duration.ofMillis(1));
+            return lease.ended().toCompletableFuture();
+        });
+        transaction
+                .transactional((interrupts ? once() : calls.uninterrupted()).then(loss))
+                .onErrorComplete(LeaseLostException.class)
+                .block(MAX_WAIT);
+        assertThat(manager.commits).hasValue(interrupts ? 0 : 1);
+    }
+
+    @Test
+    void aCallbackThatFailsAfterTheCommitDoesNotKeepTheKey() {
+        TransactionSynchronization failing = new TransactionSynchronization() {
+            @Override
+            public Mono<Void> afterCommit() {
+                return Mono.error(new IllegalStateException("on purpose"));
+            }
+        };
+        Mono<?> work = TransactionSynchronizationManager.forCurrentTransaction()
+                .doOnNext(current -> current.registerSynchronization(failing));
+        manager.mayEnd.complete(null);
+        assertThatThrownBy(calls.inOwnTransaction(work)::block).isInstanceOf(IllegalStateException.class);
+        assertThat(client.held()).isEmpty();
+
+        try (Timers timers = new Timers()) {
+            assertThatThrownBy(transaction.transactional(work.then(once()))::block)
+                    .isInstanceOf(IllegalStateException.class);
+            timers.runAll();
+            assertThat(client.held()).isEmpty();
+        }
+        assertThat(manager.commits).hasValue(2);
+    }
+
+    @Test
+    void anOuterRollbackDoesNotOvertakeTheCommitOfANestedMethod() {
+        manager.rollsBackAtOnce = true;
+        try (Timers timers = new Timers()) {
+            Disposable call = calls.inOwnTransaction(calls.inOwnTransaction()).subscribe();
+            manager.isEnding.join();
+            call.dispose();
+            assertThat(client.held()).hasSize(1);
+
+            manager.mayEnd.complete(null);
+            await().until(() -> {
+                timers.runAll();
+                return client.held().isEmpty();
+            });
         }
     }
 
