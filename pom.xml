@@ -132,7 +132,8 @@
     <snappy.version>1.1.10.7</snappy.version>
     <sqlite.version>3.53.4.0</sqlite.version>
 
-    <!-- Build time. error-prone.version and javac.lint depend on the JDK: profiles jdk-17 and jdk-21. -->
+    <!-- Build time. Later versions of Error Prone do not run on JDK 17. -->
+    <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
@@ -155,6 +156,10 @@
     <surefire.timeout>1200</surefire.timeout>
     <!-- The group of the driver or framework that a module is there for. -->
     <brings>none</brings>
+    <!-- The profile "linters" turns the check of the format on. -->
+    <spotless.check.skip>true</spotless.check.skip>
+    <!-- What tests print goes to target/surefire-reports/CLASS-output.txt. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- What a module adds to the options of Error Prone. -->
     <error-prone.more/>
     <!-- Most tests end before the optimising compiler pays off. The sizes spare the collections of a growing JVM, which pause all threads. -->
@@ -630,6 +635,7 @@
             <argLine>${test.argLine}</argLine>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
+            <enableOutErrElements>false</enableOutErrElements>
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = ${test.timeout}
@@ -668,9 +674,8 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
-            <doclint>${javadoc.doclint}</doclint>
+            <doclint>none</doclint>
             <failOnError>true</failOnError>
-            <failOnWarnings>true</failOnWarnings>
             <show>protected</show>
             <excludePackageNames>${javadoc.internal}</excludePackageNames>
             <quiet>true</quiet>
@@ -705,7 +710,7 @@
   </build>
 
   <profiles>
-    <!-- For ./verify, which also switches "gates" off. It has directories of its own, so that the checks never take its classes for checked. -->
+    <!-- For ./verify, which also switches "gates" and "linters" off. It has directories of its own, so that the checks never take its classes for checked. -->
     <profile>
       <id>fast</id>
       <properties>
@@ -756,30 +761,78 @@
       </properties>
     </profile>
 
-    <!-- Error Prone runs inside javac, and each release knows a range of JDKs. -->
+    <!-- Linters use the internals of javac, and each JDK brings new warnings. So they run on the JDK of CI alone, and a newer one cannot fail through them. -->
     <profile>
-      <id>jdk-17</id>
+      <id>linters</id>
       <activation>
-        <jdk>[17,21)</jdk>
+        <jdk>[17,18)</jdk>
+        <property>
+          <name>!quick</name>
+        </property>
       </activation>
       <properties>
-        <error-prone.version>2.42.0</error-prone.version>
-        <javac.lint>all,-serial</javac.lint>
+        <spotless.check.skip>false</spotless.check.skip>
       </properties>
-    </profile>
-    <profile>
-      <id>jdk-21</id>
-      <activation>
-        <jdk>[21,)</jdk>
-      </activation>
-      <properties>
-        <error-prone.version>2.50.0</error-prone.version>
-        <!-- this-escape is unknown to 17: what passes there passes here. -->
-        <javac.lint>all,-serial,-this-escape</javac.lint>
-      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <!-- Off: serial (nobody serialises our exceptions). -->
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>-Werror</arg>
+                    <arg>-Xlint:all,-serial</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR ${error-prone.more}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <!-- Tests: also off is try (a lease held by a try block need not be named in it). Of Error Prone, its errors. -->
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>-Werror</arg>
+                    <arg>-Xlint:all,-serial,-try</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <doclint>${javadoc.doclint}</doclint>
+              <failOnWarnings>true</failOnWarnings>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
-    <!-- Everything that can refuse a build. Off only with -Dquick, which ./leasehold uses to start a command. -->
+    <!-- The other checks, and the jars of sources and Javadoc. Off with -Dquick, which ./leasehold uses to start a command. -->
     <profile>
       <id>gates</id>
       <activation>
@@ -864,52 +917,6 @@
                       <exclude>examples/third-party-provider/**</exclude>
                     </excludes>
                   </java>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${error-prone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-            <executions>
-              <!-- Off: serial (nobody serialises our exceptions). -->
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs>
-                    <arg>-Werror</arg>
-                    <arg>-Xlint:${javac.lint}</arg>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR ${error-prone.more}</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-              <!-- Tests: also off is try (a lease held by a try block need not be named in it). Of Error Prone, its errors. -->
-              <execution>
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs>
-                    <arg>-Werror</arg>
-                    <arg>-Xlint:${javac.lint},-try</arg>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
-                  </compilerArgs>
                 </configuration>
               </execution>
             </executions>
@@ -1148,6 +1155,10 @@
             <artifactId>central-publishing-maven-plugin</artifactId>
             <version>0.12.0</version>
             <extensions>true</extensions>
+            <configuration>
+              <!-- Central limits how many files a project publishes in a month. -->
+              <checksums>required</checksums>
+            </configuration>
           </plugin>
         </plugins>
       </build>

@@ -218,6 +218,10 @@
             <artifactId>central-publishing-maven-plugin</artifactId>
             <version>0.12.0</version>
             <extensions>true</extensions>
+            <configuration>
+              <!-- Central limits how many files a project publishes in a month. -->
+              <checksums>required</checksums>
+            </configuration>
           </plugin>
         </plugins>
       </build>

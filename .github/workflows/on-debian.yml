@@ -34,16 +34,16 @@ jobs:
           apt-get update -qq
           DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends bzip2 ca-certificates curl git maven openjdk-17-jdk-headless procps
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests of compatibility build earlier commits
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - id: newer
-        uses: actions/setup-java@v5
+        uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -55,10 +55,11 @@ jobs:
         # Maven takes its home from the user's entry, and the scripts from HOME, which the runner sets to another directory.
         run: HOME=/root PATH="$JAVA_HOME/bin:$PATH" bash -euc "$COMMAND"
       - if: ${{ always() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ inputs.name }}
           path: |
             target/verify
             **/target/failure-logs
+            **/surefire-reports/*.txt
             **/target/tck

@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [build, scripts, servers, slow, simulation, capacity, newer-jdk, consumers, upgrade, package, documents]
+        step: [build, scripts, servers, slow, simulation, capacity, newer-jdk, consumers, upgrade, package, bundle, documents]
     uses: ./.github/workflows/on-debian.yml
     with:
       name: ${{ matrix.step }}

@@ -39,9 +39,10 @@ programs_of() {
     echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio azurite-blob kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
   consumers) echo etcd redis-server mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;
-  package) echo help2man mmdebstrap etcd ;;
+  package) echo help2man mmdebstrap etcd ip ;;
+  bundle) echo git gpg gpg-agent ;;
   documents) programs_of servers && echo ip curl ;;
-  release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer pgpool valkey-server nats-server help2man mmdebstrap ;;
+  release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer pgpool valkey-server nats-server help2man mmdebstrap git gpg gpg-agent ;;
   *) return 1 ;;
   esac
 }
@@ -137,6 +138,7 @@ missing_prerequisites() {
     package) is_root || echo "  package needs root, to install on a bare Debian" ;;
     newer-jdk) [ -n "$(newer_java_home "${release:?}")" ] || echo "  newer-jdk needs a JDK above $release: set NEWER_JAVA_HOME" ;;
     documents) has micromamba || echo "  documents needs micromamba, which installs the generator of the site" ;;
+    bundle) [ -e "$root/.git" ] || echo "  bundle needs a Git clone" ;;
     upgrade)
       while read -r commit; do
         git cat-file -e "$commit" 2>/dev/null || echo "  upgrade needs every release: git fetch origin $commit"

@@ -19,12 +19,13 @@ run_steps() {
     echo "verify: $step"
     started=$SECONDS
     forget_step "$step"
+    touch "$logs/$step.begun"
     # Not in a condition: there, bash would ignore set -e for the whole step.
     set +e
     (
       set -e
       run_step "$step"
-    ) 2>&1 | tee "$logs/$step.log"
+    ) 2>&1 | tee "$logs/$step.log" | show_progress
     status=$?
     set -e
     if [ "$status" = 0 ]; then remember_step "$step" "$state"; else failed+=("$step"); fi
@@ -46,36 +47,15 @@ run_step() {
   esac
 }
 
-row() {
-  local outcome=ok
-  [ "$2" = 0 ] || outcome=FAILED
-  printf '%-20s %-6s %3d min %02d s' "$1" "$outcome" $(($3 / 60)) $(($3 % 60))
-}
-
-# Each failed test with the beginning of its error, and each failed check. Of another program, its last words.
-failures_of() {
-  printf '\nverify: %s failed; its whole output is in target/verify/%s.log\n' "$1" "$1"
-  awk '
-    /^The logs of .* are in / { print; found = 1; next }
-    /<<< (FAILURE|ERROR)!$/ { left = 15 }
-    /^\[ERROR\] (Failed to execute goal|verify:)/ { left = 5 }
-    /^\[INFO\]/ { left = 0 }
-    left-- > 0 { print; found = 1 }
-    END { exit !found }' "$logs/$1.log" || tail -n 40 "$logs/$1.log"
-}
-
-count_tests() {
-  awk -F '[:,]' '
-    /\] Tests run: .*Skipped: [0-9]+$/ { run += $2; failed += $4 + $6; skipped += $8 }
-    END { printf "%d passed, %d failed, %d skipped\n", run - failed - skipped, failed, skipped }' "$@"
-}
-
 # Runs Maven on every module, as many at once as there are processors. Of two -T, the user's comes first and counts.
 # Two modules may fetch the same artifact at once, and Maven 3.8 would let them share a partial file.
 # --fail-at-end would skip all that depend on a failed module. --fail-never exits with 0, so the log has to tell.
 maven_to_the_end() {
-  maven "${maven_options[@]}" -T1C -Daether.connector.resumeDownloads=false --fail-never "$@" | tee "$logs/maven.log" &&
-    grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log"
+  local status=0
+  echo "${maven_begins:?}"
+  maven "${maven_options[@]}" -T1C -Daether.connector.resumeDownloads=false --fail-never "$@" | tee "$logs/maven.log" || status=$?
+  echo "${maven_ends:?}"
+  [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log"
 }
 
 # Runs the tests that the options select. A selection that finds none is a mistake.

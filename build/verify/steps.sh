@@ -8,10 +8,15 @@ side_by_side=-DforkCount=2
 
 # The command needs all providers, so these are compiled too.
 step_fast() {
-  maven_test -P 'fast,!gates,!fetch-dynamodb-local' -pl tests/core,cli -am
+  maven_test -P 'fast,!gates,!linters,!fetch-dynamodb-local' -pl tests/core,cli -am
+}
+
+note_missing_linters() {
+  [ "${release:?}" = "${JDK_FLOOR:?}" ] || echo "verify: NOT RUN, because they need JDK $JDK_FLOOR: the formatter, Error Prone, NullAway and doclint"
 }
 
 step_build() {
+  note_missing_linters
   maven_to_the_end verify
 }
 
@@ -23,7 +28,7 @@ step_scripts() {
       grep -qxF "$file" build/verify/unchecked-scripts.txt || scripts+=("$file")
     fi
   done < <(find . \( -name target -o -name .git -o -name .leasehold-build \) -prune -o -type f \( -name '*.sh' -o -perm -u+x \) -print)
-  echo "verify: ShellCheck on ${scripts[*]}"
+  echo "verify: ShellCheck on ${#scripts[@]} scripts"
   shellcheck --external-sources "${scripts[@]}"
 }
 
@@ -33,6 +38,7 @@ step_servers() {
 
 # Tests on servers mostly wait, so there is room for more modules than processors.
 step_build_with_servers() {
+  note_missing_linters
   maven_options+=(-T1.5C)
   maven_to_the_end -Pwith-servers verify
 }
@@ -91,13 +97,20 @@ step_capacity() {
   maven_test -pl provider-raft/member -am -Dtest=RaftManyKeysTest -Dtest.argLine=-Xmx12g -Dtest.timeout=60m
 }
 
+# Compiles and tests as a user of that JDK would. Maven would take the classes of another JDK for up to date, and later these for checked.
 step_newer_jdk() {
-  local jvm status=0
-  jvm=$(newer_java_home "${release:?}")/bin/java
-  echo "verify: classes of Java $release on Java $(java_release "$jvm")"
-  maven_test "-Djvm=$jvm" || status=$?
-  maven_test "-Djvm=$jvm" -Pservers || status=$?
+  local status=0
+  JAVA_HOME=$(newer_java_home "${release:?}")
+  export JAVA_HOME
+  echo "verify: on JDK $(java_release "$JAVA_HOME/bin/java")"
+  forget_classes
+  maven_to_the_end -Pwith-servers verify || status=$?
+  forget_classes
   return "$status"
+}
+
+forget_classes() {
+  rm -rf ./*/target/{classes,test-classes} ./*/*/target/{classes,test-classes}
 }
 
 step_upgrade() {
@@ -116,6 +129,10 @@ step_package() {
   build/package
   build/try-package
   build/try-provider
+}
+
+step_bundle() {
+  build/release --dry-run "$(sed -n 's/^## \(.*\) (not released)$/\1/p' CHANGELOG.md)"
 }
 
 step_documents() {

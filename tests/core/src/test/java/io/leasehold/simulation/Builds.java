@@ -1,6 +1,7 @@
 package io.leasehold.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.leasehold.client.SimulatedClientCode;
 import io.leasehold.recipe.SimulatedRecipes;
@@ -108,6 +109,7 @@ final class Builds {
 
     private static List<Path> checkOut(String commit, Pattern classes, Path directory)
             throws IOException, InterruptedException {
+        assumeTrue(Files.exists(REPOSITORY.resolve(".git")), "needs the Git history, which a source archive lacks");
         List<Path> files = new ArrayList<>();
         for (String path :
                 git("ls-tree", "-r", "--name-only", commit, SOURCES).lines().toList()) {
