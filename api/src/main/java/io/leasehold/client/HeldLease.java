@@ -196,13 +196,6 @@ final class HeldLease {
         return isUnused ? Duration.ZERO : Duration.ofNanos(minimumHold.left(clock.nanoTime()));
     }
 
-    /** Whether the lease ended when a heartbeat was due, allowing for its jitter. The store may still apply that heartbeat. */
-    boolean mayBeExtendedLate() {
-        return phase.get() instanceof Ended end
-                && end.atNanos() - end.lastWindow().start().nano()
-                        >= timing.period().toNanos() / 10 * 9;
-    }
-
     /** Ends the lease. False if it was over already. */
     boolean end(LossReason reason) {
         return end(reason, Optional.empty());

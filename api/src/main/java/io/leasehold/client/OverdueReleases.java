@@ -10,7 +10,7 @@ import java.util.Set;
 
 /**
  * Keeps the releases that have failed for a whole ttl and may still be needed. A paused server applies the requests in its sockets when it goes on, and the
- * ttl of such a grant begins only then (rule 10.6).
+ * ttl of such a grant begins only then (rule 10.6). Where a store tells no ages, each other client would also have to watch an expired lease for a ttl.
  *
  * <p>They take turns, so that a long outage or a key that hangs costs one thread. When one is confirmed, all others follow. Thread-safe.
  */

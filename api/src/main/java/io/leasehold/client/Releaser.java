@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The lease ends in this client. Only then the request is sent, so that a successor may start at once.
  *   <li>If no answer comes, the client asks a second time, and the caller is told if that fails, too.
- *   <li>The client goes on in the background until the ttl has passed. Then the key is free, unless the store applies a grant or a heartbeat late.
- *   <li>If that can happen, the release goes on among the {@link OverdueReleases}.
+ *   <li>The client goes on in the background until the ttl has passed.
+ *   <li>Even then the key may be taken, so the release goes on slowly among the {@link OverdueReleases}.
  * </ol>
  */
 final class Releaser {
@@ -95,10 +95,8 @@ final class Releaser {
 
     /** What a release ends. */
     enum Subject {
-        /** A lease that expires within its ttl. */
+        /** A lease. An outage adds none, so their number needs no limit. */
         LEASE,
-        /** A lease for which the store may still apply a write, from which a new ttl would count. */
-        LEASE_IN_DOUBT,
         /** An attempt that the store may still grant. */
         ATTEMPT
     }
@@ -129,7 +127,7 @@ final class Releaser {
                 if (hold.isNegative() || hold.isZero()) {
                     releaseNow(
                             new ReleaseRequest(lease.fence.key(), lease.fence.leaseId()),
-                            subjectOf(lease),
+                            Subject.LEASE,
                             lease.timing,
                             Optional.of(lease));
                 } else {
@@ -139,10 +137,6 @@ final class Releaser {
             }
             return lease;
         });
-    }
-
-    private static Subject subjectOf(HeldLease lease) {
-        return lease.mayBeExtendedLate() ? Subject.LEASE_IN_DOUBT : Subject.LEASE;
     }
 
     private @Nullable HeldLease runLastCallOf(HeldLease lease, OpenCalls.Call call) throws InterruptedException {
@@ -175,7 +169,7 @@ final class Releaser {
     }
 
     private void giveUpAfter(Duration delay, LeaseId leaseId, HeldLease lease) {
-        Runnable release = () -> releaseInBackground(lease.fence.key(), leaseId, Subject.LEASE_IN_DOUBT, lease.timing);
+        Runnable release = () -> releaseInBackground(lease.fence.key(), leaseId, Subject.LEASE, lease.timing);
         if (delay.isNegative() || delay.isZero()) {
             release.run();
         } else {
@@ -192,7 +186,7 @@ final class Releaser {
             }
             releaseNow(
                     new ReleaseRequest(lease.fence.key(), lease.fence.leaseId(), Optional.of(successor)),
-                    subjectOf(lease),
+                    Subject.LEASE,
                     lease.timing,
                     Optional.empty());
             lease.isFreed = true;
@@ -409,12 +403,7 @@ final class Releaser {
         LeaseId leaseId = release.request.leaseId();
         Duration taken = Duration.ofNanos(clock.nanoTime() - release.since);
         boolean isOverdue = taken.compareTo(release.timing.publishedTtl()) > 0;
-        boolean goesOn = switch (release.subject) {
-            case LEASE -> !isOverdue;
-            case LEASE_IN_DOUBT -> true;
-            case ATTEMPT -> hasRoomForAttempt(leaseId);
-        };
-        if (!goesOn) {
+        if (release.subject == Subject.ATTEMPT && !hasRoomForAttempt(leaseId)) {
             forget(leaseId);
             return;
         }

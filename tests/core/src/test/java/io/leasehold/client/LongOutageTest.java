@@ -57,12 +57,14 @@ class LongOutageTest {
     }
 
     @Test
-    void r7_3_theReleaseOfALeaseThatNothingCanExtendEndsWithItsTtl() {
+    void r7_3_aLeaseThatWasClosedInALongOutageIsReleasedAfterIt() {
         Lease lease = bench.acquire("order");
         bench.provider.cut(Fault.DROP_REQUEST);
         lease.close();
         bench.advance(TTL.multipliedBy(2));
-        assertThat(releasesWithin(Duration.ofMinutes(1))).isZero();
+        bench.provider.heal();
+        assertThat(releasesWithin(Duration.ofMinutes(1))).isOne();
+        assertThat(bench.provider.record("order").namesLease()).isFalse();
     }
 
     private void failToAcquire(int keys) {
