@@ -2,7 +2,7 @@ package io.leasehold.internal;
 
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
-import io.leasehold.spi.LeaseRules;
+import io.leasehold.LeaseSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -48,7 +48,12 @@ public final class FailureDetector {
 
     /** Whether the record is the rest of a minimum hold that should have ended. Nobody frees it if its process is gone. */
     public static boolean isFinishedHold(LeaseRecord record, Instant now) {
-        return LeaseRules.isMinimumHold(record) && isOverdue(record, now);
+        return isMinimumHold(record) && isOverdue(record, now);
+    }
+
+    /** Whether the record is the rest of a minimum hold, which gets no heartbeats. */
+    public static boolean isMinimumHold(LeaseRecord record) {
+        return record.namesLease() && record.beat() == 0 && record.attributes().containsKey(LeaseSpec.MINIMUM_HOLD);
     }
 
     /** Notes the record. True if its holder has missed a heartbeat, by this process's watching or by the holder's own wall clock. */

@@ -8,6 +8,7 @@ import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
+import io.leasehold.internal.FailureDetector;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
@@ -462,7 +463,7 @@ public final class LeaseRules {
 
     /** Whether the record only keeps the key taken for the rest of a minimum hold. Its holder has released it. */
     public static boolean isMinimumHold(LeaseRecord record) {
-        return record.namesLease() && record.beat() == 0 && record.attributes().containsKey(LeaseSpec.MINIMUM_HOLD);
+        return FailureDetector.isMinimumHold(record);
     }
 
     /** Whether the last grant of the key has said that it is {@linkplain LeaseSpec#shortLived short-lived}. */
