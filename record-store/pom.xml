@@ -16,6 +16,8 @@
 
   <properties>
     <module.name>io.leasehold.recordstore</module.name>
+    <!-- These tests mostly wait, and most modules wait for them. -->
+    <forkCount>2</forkCount>
     <fast.skip>false</fast.skip>
     <fast.groups>${without-integration}</fast.groups>
   </properties>

@@ -5,6 +5,9 @@ logs=${root:?}/target/verify
 maven_options=(-B -ntp)
 resume=false
 
+# Compilers and linters make much garbage, and the default collector would take processors from the tests. Only Linux knows the last option.
+maven_jvm='-XX:+UseSerialGC -Xmn400m -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages'
+
 run_steps() {
   local step state started status failed=() table='' files=()
   mkdir -p "$logs"
@@ -53,7 +56,7 @@ run_step() {
 maven_to_the_end() {
   local status=0
   echo "${maven_begins:?}"
-  maven "${maven_options[@]}" -T1C -Daether.connector.resumeDownloads=false --fail-never "$@" | tee "$logs/maven.log" || status=$?
+  MAVEN_OPTS=${MAVEN_OPTS-$maven_jvm} maven "${maven_options[@]}" -T1C -Daether.connector.resumeDownloads=false --fail-never "$@" | tee "$logs/maven.log" || status=$?
   echo "${maven_ends:?}"
   [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log"
 }

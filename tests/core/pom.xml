@@ -22,8 +22,10 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
-    <!-- The 200 seeds are one test. It needs minutes of processor time, which it shares with another module. -->
+    <!-- The seeds are one test. It can need minutes of processor time, which it shares with another module. -->
     <test.timeout>20m</test.timeout>
+    <!-- Many of these tests wait in real time. -->
+    <forkCount>2</forkCount>
     <fast.skip>false</fast.skip>
     <fast.groups>${without-integration}</fast.groups>
     <lincheck.version>3.7</lincheck.version>

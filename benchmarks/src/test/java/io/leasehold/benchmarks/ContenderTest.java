@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("servers")
+@Tag("slow")
 class ContenderTest {
 
     private static final Duration TTL = Duration.ofSeconds(30);
@@ -126,7 +127,6 @@ class ContenderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"mariadb", "mongodb", "dynamodb"})
-    @Tag("slow")
     void eachLibraryExcludesOn(String store) throws Exception {
         try (Server server = Objects.requireNonNull(Suites.SERVERS.get(store)).call()) {
             eachLibraryExcludes(server);
@@ -149,13 +149,11 @@ class ContenderTest {
     }
 
     @Test
-    @Tag("slow")
     void onOurRaftMembers() throws Exception {
         eachLibraryTakesAndReleasesAKeyAgainAndAgain(() -> Server.raft(1));
     }
 
     @Test
-    @Tag("slow")
     void inTheProcessOfARaftLeader() throws Exception {
         for (Contender contender : RaftMembers.contenders(3)) {
             try (LockClient client = contender.open(Duration.ofSeconds(10))) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ class DoctorCommandTest {
     }
 
     @Test
+    @Tag("integration")
     void aHealthyBackEndNeedsNoChange(@TempDir Path directory) {
         Invocation doctor = Invocation.of("doctor", "file://" + directory + "/leases");
         assertThat(doctor.out())

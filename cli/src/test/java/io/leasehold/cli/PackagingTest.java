@@ -103,6 +103,7 @@ class PackagingTest {
 
     /** Each has the command line, the environment and the files that Kubernetes would give it, and an address of its own on this host. */
     @Test
+    @Tag("slow")
     void theManifestsStartThreeMembers() throws Exception {
         List<HasMetadata> all = read(Files.readString(PACKAGING.resolve("kubernetes/leasehold-raft.yaml")));
         StatefulSet set = only(all, StatefulSet.class);

@@ -56,6 +56,7 @@ class RaftProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void statusFailsWithoutALeaderAndADamagedMemberIsRecovered() throws Exception {
         String group = startMember();
         String before = token(group, "1").out();
@@ -84,6 +85,7 @@ class RaftProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void theKeysOfAGroupMoveToAnotherBackEndAndTheirTokensGrow() throws Exception {
         String group = startMember();
         assertThat(token(group, "1").out()).isEqualTo("00000000000000000001-00000000000000000001\n");

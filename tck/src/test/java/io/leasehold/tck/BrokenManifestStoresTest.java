@@ -13,10 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each flaw of a store fails a test of {@link ManifestStoreTck}, which the same store passes without the flaw. */
+@Tag("integration")
 class BrokenManifestStoresTest {
 
     private interface Check {

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** If the kit no longer catches what is wrong on purpose, its green means nothing. */
+@Tag("integration")
 class BrokenProvidersTest {
 
     private static final RandomlyShown RANDOM = new RandomlyShown();
@@ -70,6 +71,7 @@ class BrokenProvidersTest {
 
     @ParameterizedTest
     @MethodSource("shownByRandomRuns")
+    @Tag("slow")
     void isShownByRandomRuns(Mutant mutant) {
         String check = RANDOM.check(mutant).orElseThrow();
         assertThat(new RandomTrial(mutant, HistoryChecker.standard()).isShownBy(check))

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
@@ -25,6 +24,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,10 +35,8 @@ import org.junit.platform.testkit.engine.Events;
 
 /** Each mistake that authors of stores make is caught by a rule for stores, in words about the store. */
 @SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
+@Tag("integration")
 class BrokenStoresTest {
-
-    /** These wait in real time, so only what they catch is tried on them. */
-    private static final Set<String> SLOW = Set.of("S5", "S11", "S16");
 
     private static volatile BiFunction<MemoryStore.Server, LeaseClock, RecordStore> subject = MemoryStore::new;
 
@@ -118,9 +116,8 @@ class BrokenStoresTest {
     @EnumSource
     void isCaughtByARuleForStores(BrokenStore broken) {
         subject = broken::open;
-        Stream<Method> tried = rules().stream()
-                .filter(test -> !SLOW.contains(SpecTest.rule(test).id())
-                        || SpecTest.rule(test).id().equals(broken.rule));
+        Stream<Method> tried =
+                rules().stream().filter(test -> SpecTest.rule(test).id().equals(broken.rule));
         assertThat(Trial.of(StoreTck.class, tried).messages())
                 .hasEntrySatisfying(
                         broken.rule,

@@ -18,11 +18,13 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
 /** Tests that run in parallel do overlap, disturb no neighbour, and find what they find one at a time. */
+@Tag("integration")
 class ParallelTckTest {
 
     private static final Set<Thread> THREADS = ConcurrentHashMap.newKeySet();

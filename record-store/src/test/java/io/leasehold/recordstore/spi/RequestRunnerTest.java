@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -533,6 +534,7 @@ class RequestRunnerTest {
     }
 
     @Test
+    @Tag("integration")
     void theApplicationsPoolGetsEachConnectionBackButOneForHeartbeats() throws Exception {
         overPool(new Connections());
         assertThat(call()).isOne();
@@ -569,6 +571,7 @@ class RequestRunnerTest {
     }
 
     @Test
+    @Tag("integration")
     void loginsThatHangDoNotHoldUpCallsForGood() throws Exception {
         overPool(new Connections() {
             @Override

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What releases have stored opens whole, their gates stay closed to old tokens, and tokens go on growing, also after a move to files and back. */
@@ -34,10 +35,22 @@ abstract class StoredDataChecks {
     /** Of the sample whose turn it is. */
     private Path work;
 
+    /** The samples in today's formats. */
+    private static final Predicate<Sample> RECENT = Sample::isOfFourthReleaseOrLater;
+
+    void openRecent(String name, Path server) throws Exception {
+        openAll(name, server, RECENT);
+    }
+
+    void openEarlier(String name, Path server) throws Exception {
+        openAll(name, server, RECENT.negate());
+    }
+
     /** The samples take turns on one server. */
-    void openAll(String name, Path server) throws Exception {
+    private void openAll(String name, Path server, Predicate<Sample> chosen) throws Exception {
         List<Sample> samples = Sample.all().stream()
                 .filter(sample -> sample.store().equals(name) && !MigrationTest.MIGRATED.contains(sample))
+                .filter(chosen)
                 .toList();
         assertThat(samples).as("the samples of %s", name).isNotEmpty();
         try (Store store = Store.named(name, server, Build.TODAY)) {

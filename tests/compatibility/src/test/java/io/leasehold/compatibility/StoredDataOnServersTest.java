@@ -18,6 +18,13 @@ class StoredDataOnServersTest extends StoredDataChecks {
     @ParameterizedTest
     @MethodSource
     void onOtherServers(String store, @TempDir Path server) throws Exception {
-        openAll(store, server);
+        openRecent(store, server);
+    }
+
+    @ParameterizedTest
+    @MethodSource("onOtherServers")
+    @Tag("slow")
+    void ofEarlierReleases(String store, @TempDir Path server) throws Exception {
+        openEarlier(store, server);
     }
 }

@@ -2,6 +2,7 @@ package io.leasehold.compatibility;
 
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -16,6 +17,13 @@ class StoredDataTest extends StoredDataChecks {
     @ParameterizedTest
     @MethodSource
     void inAJvm(String store, @TempDir Path server) throws Exception {
-        openAll(store, server);
+        openRecent(store, server);
+    }
+
+    @ParameterizedTest
+    @MethodSource("inAJvm")
+    @Tag("slow")
+    void ofEarlierReleases(String store, @TempDir Path server) throws Exception {
+        openEarlier(store, server);
     }
 }

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -23,6 +24,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Today's build finishes a move that a release has left in any phase or has aborted, and writes what the clients of that release look for. */
 class StoredMovesTest {
+
+    private static final Sample RECENT = new Sample("a97dba53", "file");
 
     @TempDir
     Path work;
@@ -40,8 +43,23 @@ class StoredMovesTest {
         return new MoveScenario(work.resolve("released"), state);
     }
 
+    static Stream<Arguments> recentMoves() throws IOException {
+        return moves().filter(move -> move.get()[0].equals(RECENT));
+    }
+
+    static Stream<Arguments> otherMoves() throws IOException {
+        return moves().filter(move -> !move.get()[0].equals(RECENT));
+    }
+
     @ParameterizedTest
-    @MethodSource("moves")
+    @MethodSource("otherMoves")
+    @Tag("slow")
+    void theMovesOfOtherReleasesAreFinishedToo(Sample sample, State state) throws Exception {
+        aMoveIsFinishedAndTokensGrow(sample, state);
+    }
+
+    @ParameterizedTest
+    @MethodSource("recentMoves")
     void aMoveIsFinishedAndTokensGrow(Sample sample, State state) throws Exception {
         MoveScenario released = load(sample, state);
         try (LeaseClient old = LeaseClient.open(released.oldStore());

@@ -34,10 +34,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many leases, and one that is stuck. */
@@ -110,10 +110,16 @@ class KeepAliveTest {
                 .collect(Collectors.toSet());
     }
 
-    @ParameterizedTest
-    @EnumSource(Size.class)
+    @Test
+    @Tag("slow")
     @Timeout(900)
-    void manyLeasesNeedNoMoreHeartbeatsAndThreadsThanAFew(Size size) throws Exception {
+    void aHundredThousandLeasesNeedNoMoreHeartbeatsAndThreads() throws Exception {
+        manyLeasesNeedNoMoreHeartbeatsAndThreadsThanAFew(100_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 5_000})
+    void manyLeasesNeedNoMoreHeartbeatsAndThreadsThanAFew(int count) throws Exception {
         ManualClock clock = new ManualClock();
         Counting provider = new Counting(new ScriptedProvider(clock));
         List<LeaseEvent> troubles = new ArrayList<>();
@@ -131,33 +137,23 @@ class KeepAliveTest {
                 })
                 .open()) {
             List<Lease> leases = new ArrayList<>();
-            for (int i = 0; i < size.leases; i++) {
+            for (int i = 0; i < count; i++) {
                 leases.add(client.tryAcquire(LeaseSpec.of("k" + i).ttl(TTL)).orElseThrow());
             }
             clock.advance(TTL.multipliedBy(2));
             assertThat(troubles).isEmpty();
             assertThat(leases).allMatch(Lease::isHeld);
-            assertThat(provider.beats).as("heartbeats of single leases").hasValue(size.leases);
+            assertThat(provider.beats).as("heartbeats of single leases").hasValue(count);
             assertThat(engineThreads()).as("threads").isSubsetOf(threadsBefore);
         }
         assertThat(clock.pendingTasks()).isZero();
-    }
-
-    private enum Size {
-        TEN(10),
-        HUNDRED_THOUSAND(100_000);
-
-        private final int leases;
-
-        Size(int leases) {
-            this.leases = leases;
-        }
     }
 
     /** In real time: the stuck keys' calls block for as long as they may, and the others' beats go on beside them. */
     @ParameterizedTest
     @ValueSource(ints = {8, Integer.MAX_VALUE})
     @Timeout(120)
+    @Tag("integration")
     void r6_4_stuckKeysDelayNoOther(int sharedFrom) throws Exception {
         Counting provider = new Counting(new ScriptedProvider(io.leasehold.LeaseClock.system()));
         AtomicInteger extended = new AtomicInteger();

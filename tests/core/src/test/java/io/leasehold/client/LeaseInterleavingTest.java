@@ -16,12 +16,14 @@ import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Rule 8.4: each concurrent history of one lease - an answered beat, a release, a loss, the end of its window - is one of the
  * sequential ones. Lincheck tries the interleavings.
  */
+@Tag("integration")
 public class LeaseInterleavingTest {
 
     private static final Duration TTL = Duration.ofSeconds(10);
@@ -95,8 +97,18 @@ public class LeaseInterleavingTest {
 
     @Test
     void r8_4_eachConcurrentHistoryOfALeaseIsASequentialOne() {
+        check(3);
+    }
+
+    @Test
+    @Tag("slow")
+    void r8_4_soAreThoseOfFurtherScenarios() {
+        check(12);
+    }
+
+    private static void check(int scenarios) {
         new ModelCheckingOptions()
-                .iterations(12)
+                .iterations(scenarios)
                 .threads(3)
                 .actorsPerThread(2)
                 .actorsBefore(1)

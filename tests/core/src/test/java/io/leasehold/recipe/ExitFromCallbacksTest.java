@@ -19,11 +19,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each kind of callback calls {@code System.exit}, in a JVM whose shutdown hook closes the recipes and then their client. */
+@Tag("integration")
 class ExitFromCallbacksTest {
 
     @ParameterizedTest

@@ -24,11 +24,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleBiFunction;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the healthy partitions that errors of other tasks move. The parts of four workers run in virtual time, with work that needs no thread. */
+@Tag("integration")
 class FailingTasksTest {
 
     private static final double NEVER = 1e6;

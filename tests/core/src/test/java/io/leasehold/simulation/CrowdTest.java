@@ -102,6 +102,7 @@ class CrowdTest {
 
     /** Random seeds have such crowds too seldom, so these mutants meet them here. */
     @Test
+    @Tag("slow")
     void r15_1_theMutantsOfTheQueueAreCaught(@TempDir Path directory) throws IOException {
         assertThat(takeTurns(Notifies.MAILBOX, 64, Mutant.RELEASER_RETAKES_ITS_PLACE.load(directory)).failures)
                 .containsKey(Check.OVERTAKEN);

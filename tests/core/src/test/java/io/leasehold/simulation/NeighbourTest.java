@@ -63,6 +63,7 @@ class NeighbourTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aNeighbourThatIsSomewhatFurtherAwayGetsTheKey(Notifies notifies) {
         scenario.notifies = notifies;
         scenario.roundTrip = 0.01;

@@ -194,6 +194,7 @@ class RecipeSchedulesTest {
     }
 
     @Test
+    @Tag("slow")
     void aThousandPartitionsSettleOnAHundredWorkersAndRequestsAtRestGrowLinearly() {
         scenario.hasAges = true;
         PartitionsUse use = new PartitionsUse(recipes, 1_000);

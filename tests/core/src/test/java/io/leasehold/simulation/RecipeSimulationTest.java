@@ -26,7 +26,7 @@ class RecipeSimulationTest {
 
     private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
 
-    /** A twentieth as many as for single leases. */
+    /** Ten, or a twentieth of the seeds that are asked for. */
     private static final long SEEDS =
             Math.max(1, Long.getLong("leasehold.seeds", System.getProperty("leasehold.seed") == null ? 200 : 1) / 20);
 

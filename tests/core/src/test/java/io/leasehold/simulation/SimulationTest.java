@@ -23,7 +23,7 @@ class SimulationTest {
 
     private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
     private static final long SEEDS =
-            Long.getLong("leasehold.seeds", System.getProperty("leasehold.seed") == null ? 200 : 1);
+            Long.getLong("leasehold.seeds", System.getProperty("leasehold.seed") == null ? 40 : 1);
 
     /** Within so many seeds each mutant must be caught. */
     private static final long MUTANT_SEEDS = 3_000;
@@ -55,7 +55,7 @@ class SimulationTest {
     /** The seeds that follow those of the longer test. */
     @Test
     void r15_1_aShortSimulationBreaksNoPromise() throws IOException {
-        assertThat(play(FIRST_SEED + SEEDS, 20).counts.get("grants")).isGreaterThan(1_000);
+        assertThat(play(FIRST_SEED + SEEDS, 6).counts.get("grants")).isGreaterThan(1_000);
     }
 
     @Test

@@ -65,9 +65,15 @@ class ManualTest {
         }
     }
 
+    @Test
+    @Tag("servers")
+    void theCommandsOfTheTutorialRun() throws Exception {
+        requireCommandsRun(DOCS.resolve("start/cron-job.md"));
+    }
+
     @ParameterizedTest
     @MethodSource("pagesWithCommands")
-    @Tag("servers")
+    @Tag("slow")
     void itsCommandsRun(Path page) throws Exception {
         requireCommandsRun(page);
         if (page.equals(DOCS.resolve("operate/back-up-and-restore.md"))) {

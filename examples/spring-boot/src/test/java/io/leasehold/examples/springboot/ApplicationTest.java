@@ -38,6 +38,7 @@ class ApplicationTest {
     }
 
     @Test
+    @Tag("slow")
     void whenTheInstanceThatWorksIsKilledTheOtherOneGoesOn() throws Exception {
         try (Instance one = start("one");
                 Instance two = start("two")) {
