@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -227,6 +228,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("integration")
     void moreKeysThanAPageKeepTheirOrderAndTheirColumns() throws Exception {
         String many = uri("old") + "?durability=restart";
         try (LeaseClient client = LeaseClient.open(many)) {

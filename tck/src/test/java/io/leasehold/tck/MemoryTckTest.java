@@ -4,6 +4,7 @@ import org.junit.jupiter.api.Tag;
 
 /** The provider from which the broken ones differ keeps every rule. */
 @Tag("tck-whole")
+@Tag("integration")
 class MemoryTckTest extends LeaseProviderTck {
 
     @Override

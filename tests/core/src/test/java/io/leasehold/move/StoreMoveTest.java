@@ -42,9 +42,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Moves between two stores in memory. A switch takes three seconds, so each test that switches checks several things. */
+@Tag("integration")
 class StoreMoveTest {
 
     private static final Duration WAIT = Duration.ofSeconds(20);

@@ -11,6 +11,7 @@ import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reading all records, a page at a time. */
@@ -22,6 +23,7 @@ class ScanTest {
     private final List<String> unreadable = new ArrayList<>();
 
     @Test
+    @Tag("integration")
     void aPageIsReadWhenTheVisitorHasHadTheOneBeforeHoweverLongThatTakes() throws Exception {
         for (int i = 0; i < 2_500; i++) {
             admin.publishTerm("job/" + i, 2, TIMEOUT);
