@@ -86,7 +86,7 @@ step_slow() {
 
 step_simulation() {
   prefer_newer_java_for_simulation
-  maven_test -pl tests/core -am -Dtest=SimulationTest,RecipeSimulationTest,MoveSimulationTest,ClientSchedulesTest -DexcludedGroups=upgrade -DforkCount=1 -Dleasehold.seeds=5000 -Dtest.timeout=60m
+  maven_test -pl tests/core -am -Dtest=SimulationTest,RecipeSimulationTest,MoveSimulationTest,ClientSchedulesTest -DexcludedGroups=upgrade -Dleasehold.seeds=5000 -Dtest.timeout=60m
 }
 
 step_soak() {

@@ -24,8 +24,6 @@
     <maven.source.skip>true</maven.source.skip>
     <!-- The seeds are one test. It can need minutes of processor time, which it shares with another module. -->
     <test.timeout>20m</test.timeout>
-    <!-- Many of these tests wait in real time. -->
-    <forkCount>2</forkCount>
     <fast.skip>false</fast.skip>
     <fast.groups>${without-integration}</fast.groups>
     <lincheck.version>3.7</lincheck.version>
@@ -56,6 +54,13 @@
   </dependencies>
 
   <profiles>
+    <profile>
+      <!-- Many tests of ./verify wait in real time. The simulations of the other tiers keep the processors busy in one JVM. -->
+      <id>fast</id>
+      <properties>
+        <forkCount>2</forkCount>
+      </properties>
+    </profile>
     <profile>
       <!-- The optimising compiler needs minutes for the simulation, so only a long run gets it. -->
       <id>many-seeds</id>
