@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 SITE_DIRECTORY = "javadoc"
+SEARCH_WEIGHT = 0.05  # a search for "redis" must find the manual's page before the classes
 NAME = re.compile(r"@?(?:new )?(?:io\.leasehold[a-z0-9.]*\.)?([A-Z]\w*(?:\.[A-Z][a-z]\w*)*)(?:\.(\w+))?(?:[(<].*)?")
 DESCRIPTION = re.compile(r'class="type-signature">.*?<div class="block">(.*?)(?:<p>|</div>)', re.DOTALL)
 
@@ -31,12 +32,17 @@ class Javadoc:
         anchor = self._anchors.get((name[1], name[2]))
         return f"{SITE_DIRECTORY}/{self._pages[name[1]]}" + (f"#{anchor}" if anchor else "")
 
-    def search_entries(self) -> Iterator[dict[str, str]]:
+    def search_entries(self) -> Iterator[dict[str, str | float]]:
         for package, name in self._types:
             page = _page(package, name)
             description = DESCRIPTION.search((self.directory / page).read_text(encoding="utf-8"))
             summary = re.sub("<[^>]*>", "", description[1]) if description else ""
-            yield {"location": f"{SITE_DIRECTORY}/{page}", "title": f"{name} (Javadoc)", "text": f"<p>{summary}</p>"}
+            yield {
+                "location": f"{SITE_DIRECTORY}/{page}",
+                "title": f"{name} (Javadoc)",
+                "text": f"<p>{summary}</p>",
+                "boost": SEARCH_WEIGHT,
+            }
 
     def _index(self, kind: str) -> list[dict[str, str]]:
         script = (self.directory / f"{kind}-search-index.js").read_text(encoding="utf-8")

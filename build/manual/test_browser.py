@@ -81,6 +81,14 @@ class DesktopTest(unittest.TestCase):
     def test_kotlin_leads_to_coroutines(self) -> None:
         self.assert_search_leads_to("Kotlin", "docs/how-to/webflux-and-coroutines.html")
 
+    def test_the_manual_comes_before_classes(self) -> None:
+        self.assert_search_leads_to("redis", "provider-redis/index.html")
+        self.assert_search_leads_to("leader election", "docs/how-to/elect-a-leader.html")
+
+    def test_the_locks_that_a_store_is_known_for_lead_to_a_comparison(self) -> None:
+        self.assert_search_leads_to("Redlock", "docs/operate/choose-a-store.html")
+        self.assert_search_leads_to("advisory lock", "docs/operate/choose-a-store.html")
+
     def test_an_exception_leads_to_troubleshooting(self) -> None:
         self.assert_search_leads_to("StaleTokenException", "docs/operate/troubleshooting.html")
 
