@@ -25,7 +25,7 @@ final class LossCause {
                         .replaceAll("\\p{Cc}", " ");
             case TAKEN_OVER ->
                 seen.flatMap(LeaseRecord::holder).map(HolderId::text).orElse("somebody else")
-                        + " was granted the key; check for a revocation, and for long pauses of this machine";
+                        + " was granted the key; check for a revocation, and for long pauses of this machine or a restart of the store";
             case FENCED -> "a higher term was published; the database has another writer, or the store was restored";
             case MISSING -> "its record is gone; check whether the server lost or restored data";
             case FAILED_OVER ->
