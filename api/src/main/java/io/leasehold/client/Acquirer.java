@@ -21,8 +21,6 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -189,7 +187,7 @@ final class Acquirer {
                 caller.timing.publishedTtl(),
                 term,
                 reclaim,
-                published(spec),
+                RecordAttributes.of(spec),
                 queues && !caller.waitsOutHolder() ? Turn.JOIN : Turn.NONE,
                 queues ? caller.patience() : caller.updated(Patience.ENDLESS));
         caller.offeredTurns = request.patience().turns();
@@ -197,16 +195,6 @@ final class Acquirer {
         threads.emit(() -> new LeaseEvent.AttemptSent(
                 request.key(), request.leaseId(), request.term(), start.nano(), spec.isShortLived()));
         return new Attempt(caller, request, start);
-    }
-
-    /** The attributes that the record gets. */
-    static Map<String, String> published(LeaseSpec spec) {
-        if (!spec.isShortLived()) {
-            return spec.attributes();
-        }
-        Map<String, String> marked = new HashMap<>(spec.attributes());
-        marked.put(LeaseSpec.SHORT_LIVED, "");
-        return marked;
     }
 
     /** A turn that comes soon needs no write. A later one would have too little of its window left. */
@@ -260,7 +248,7 @@ final class Acquirer {
         while (true) {
             long sentAt = clock.nanoTime();
             boolean isSent = false;
-            try (Admission.Place place = provider.admit(attempt.caller)) {
+            try (Admission.Place place = admit(attempt.caller)) {
                 if (place.hasWaited()) {
                     attempt.admitted(clock.start());
                     sentAt = clock.nanoTime();
@@ -298,6 +286,10 @@ final class Acquirer {
                 throw e;
             }
         }
+    }
+
+    private Admission.Place admit(PendingAcquire caller) throws InterruptedException {
+        return provider.admit(caller.spec.key(), caller.requestTimeout(), Duration.ofNanos(caller.timeLeft()));
     }
 
     /** Returns if the same attempt is to be sent again. Else gives the attempt up, and throws what the caller is told. */

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Admission {
 
+    static final String CLOSED = "this lease client is closed, or its JVM shuts down"
+            + " (only a client with keepLeasesAtShutdown() waits for keys during a shutdown)";
+
     private static final int SMOOTHING = 8;
 
     private final int places;
@@ -159,7 +162,7 @@ final class Admission {
         place.timeout = Durations.min(place.timeout, limit.left());
         synchronized (this) {
             if (isClosing && place.kind == Kind.OTHER) {
-                throw new IllegalStateException(OpenCalls.CLOSED);
+                throw new IllegalStateException(CLOSED);
             }
             long needed = place.kind != Kind.OTHER ? 0 : Math.min(2 * usualNanos, longestWait.toNanos());
             return place.state == State.ADMITTED && place.timeout.toNanos() > needed;

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,22 +63,27 @@ final class ClientThreads implements AutoCloseable {
     private final List<LeaseListener> listeners;
     private final SerialExecutor events = newCallbackQueue();
 
-    ClientThreads(EngineBuilder builder) {
+    /** An executor that is null stands for threads of the client's own. */
+    ClientThreads(
+            LeaseClock clock,
+            @Nullable Executor requestExecutor,
+            @Nullable Executor callbackExecutor,
+            List<LeaseListener> listeners) {
         String name = "leasehold-" + CLIENTS.incrementAndGet();
-        scheduler = builder.clock().newScheduler(name + "-timer");
+        scheduler = clock.newScheduler(name + "-timer");
         ownRequests = pool(REQUEST_THREADS, name + "-request-");
         ownReleases = pool(REQUEST_THREADS, name + "-request-release-");
         ownHeartbeats = pool(HEARTBEAT_THREADS + LISTENING_THREADS, name + "-heartbeat-");
         // without a limit: the application may block as many callbacks as it likes, and the next one still runs
         ownCallbacks = pool(Integer.MAX_VALUE, name + "-callback-");
-        requests = Objects.requireNonNullElse(builder.requestExecutor, ownRequests);
-        heartbeats = Objects.requireNonNullElse(builder.requestExecutor, ownHeartbeats);
-        releases = Objects.requireNonNullElse(builder.requestExecutor, ownReleases);
+        requests = Objects.requireNonNullElse(requestExecutor, ownRequests);
+        heartbeats = Objects.requireNonNullElse(requestExecutor, ownHeartbeats);
+        releases = Objects.requireNonNullElse(requestExecutor, ownReleases);
         // another clock may jump, and so cannot tell that an executor is late
-        backsUpExecutor = builder.requestExecutor != null && builder.clock().equals(LeaseClock.system());
-        completions = Objects.requireNonNullElse(builder.requestExecutor, ownCallbacks);
-        callbacks = Objects.requireNonNullElse(builder.callbackExecutor, ownCallbacks);
-        listeners = new CopyOnWriteArrayList<>(builder.listeners);
+        backsUpExecutor = requestExecutor != null && clock.equals(LeaseClock.system());
+        completions = Objects.requireNonNullElse(requestExecutor, ownCallbacks);
+        callbacks = Objects.requireNonNullElse(callbackExecutor, ownCallbacks);
+        this.listeners = new CopyOnWriteArrayList<>(listeners);
     }
 
     private static ThreadPoolExecutor pool(int most, String prefix) {

@@ -155,7 +155,7 @@ final class Engine implements LeaseClient, StoreAddress.Known {
 
     @Override
     public Lease acquire(LeaseSpec spec) throws InterruptedException {
-        return acquire(spec, PendingAcquire.FOREVER);
+        return acquire(spec, Timing.FOREVER);
     }
 
     @Override

@@ -301,8 +301,17 @@ public final class EngineBuilder implements LeaseClient.Builder {
     }
 
     private LeaseClient openEngine(ClientName name) {
-        ClientThreads threads = new ClientThreads(this);
-        ProviderConnection connection = new ProviderConnection(this, threads);
+        ClientThreads threads = newThreads();
+        ProviderConnection connection = new ProviderConnection(
+                new ProviderConnection.Settings(
+                        backEnd,
+                        () -> openProvider(threads),
+                        closesProvider,
+                        this::namesLockService,
+                        beforeFenced,
+                        clock(),
+                        blocking),
+                threads);
         try {
             if (connectsInBackground && closesProvider) {
                 connection.connectInBackground();
@@ -318,7 +327,11 @@ public final class EngineBuilder implements LeaseClient.Builder {
         }
     }
 
-    WriteLeaseProvider openProvider(ClientThreads threads) {
+    ClientThreads newThreads() {
+        return new ClientThreads(clock(), requestExecutor, callbackExecutor, listeners);
+    }
+
+    private WriteLeaseProvider openProvider(ClientThreads threads) {
         StoreLimitsLog limits = new StoreLimitsLog();
         WriteLeaseProvider opened = usable(LinkageErrors.whileOpening(
                 () -> Objects.requireNonNull(opener).open(new Context(this, threads, limits))));

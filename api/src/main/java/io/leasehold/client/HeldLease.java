@@ -12,6 +12,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
+import io.leasehold.client.LeasePhase.Ended;
 import io.leasehold.client.Piggyback.LocalTurns;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.internal.EndOfLease;
@@ -37,12 +38,6 @@ import org.jspecify.annotations.Nullable;
  * The application has a {@link Handle}. The client does not refer to the handle, so that the {@link LeakDetector} notices a forgotten lease.
  */
 final class HeldLease {
-
-    /** Held, as far as the clock says, or over. */
-    sealed interface Phase permits ValidityWindow, Ended {}
-
-    record Ended(LossReason reason, ValidityWindow lastWindow, long atNanos, Optional<LeaseRecord> observed)
-            implements Phase {}
 
     record Miss(long atNanos, Throwable why) {}
 
@@ -113,7 +108,7 @@ final class HeldLease {
 
     private final ValidityClock clock;
     private final BiConsumer<HeldLease, LossReason> onEnd;
-    private final AtomicReference<Phase> phase;
+    private final AtomicReference<LeasePhase> phase;
 
     @GuardedBy("this")
     private final Map<Alarm, LeaseScheduler.Timer> alarms = new EnumMap<>(Alarm.class);
@@ -181,7 +176,7 @@ final class HeldLease {
     }
 
     void limitTo(Duration fromNow) {
-        limit = new Span(clock.nanoTime(), Durations.min(fromNow, PendingAcquire.FOREVER));
+        limit = new Span(clock.nanoTime(), Durations.min(fromNow, Timing.FOREVER));
     }
 
     /** The limit, if it has passed. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows one key for readers: looks when a hint comes and now and then, and reports what is different. */
+/** Reads a key's record after each notification, and at least every two seconds. Calls the listener if the record has changed. */
 final class KeyWatch implements Watch {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);

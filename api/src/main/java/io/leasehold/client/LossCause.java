@@ -14,7 +14,7 @@ final class LossCause {
 
     private LossCause() {}
 
-    static String of(HeldLease lease, HeldLease.Ended end, ValidityClock clock) {
+    static String of(HeldLease lease, LeasePhase.Ended end, ValidityClock clock) {
         Optional<LeaseRecord> seen = end.observed();
         return switch (end.reason()) {
             case EXPIRED -> ofExpiry(lease, end, clock);
@@ -34,7 +34,7 @@ final class LossCause {
         };
     }
 
-    private static String ofExpiry(HeldLease lease, HeldLease.Ended end, ValidityClock clock) {
+    private static String ofExpiry(HeldLease lease, LeasePhase.Ended end, ValidityClock clock) {
         ValidityWindow window = end.lastWindow();
         long late = end.atNanos() - window.deadline();
         HeldLease.Span limit = lease.limit;

@@ -9,19 +9,15 @@ import org.jspecify.annotations.Nullable;
 /** The calls of a client that may be granted a key, or have one to free. A client that closes waits for them, so that it owes nothing afterwards. */
 final class OpenCalls {
 
-    static final String CLOSED = "this lease client is closed, or its JVM shuts down"
-            + " (only a client with keepLeasesAtShutdown() waits for keys during a shutdown)";
-
     private final Set<CompletableFuture<Void>> calls = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isClosing = new AtomicBoolean();
 
-    interface Call {
+    interface Call<T> {
         @Nullable
-        HeldLease run() throws InterruptedException;
+        T run() throws InterruptedException;
     }
 
-    @Nullable
-    HeldLease run(Call call) throws InterruptedException {
+    <T> @Nullable T run(Call<T> call) throws InterruptedException {
         Runnable end = begin();
         try {
             return call.run();
@@ -43,7 +39,7 @@ final class OpenCalls {
 
     void requireNotClosed() {
         if (isClosing.get()) {
-            throw new IllegalStateException(CLOSED);
+            throw new IllegalStateException(Admission.CLOSED);
         }
     }
 

@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
 /** One call of the application that wants a key, until it is granted, refused or given up. */
 final class PendingAcquire {
 
-    static final Duration FOREVER = Duration.ofDays(36_500);
-
     /** What a request may take although the caller's timeout ends earlier: a shorter one would often be given up for nothing (rule 9.5). */
     static final Duration LAST_REQUEST = Duration.ofSeconds(2);
 

@@ -150,7 +150,7 @@ final class Piggyback {
                 .ttl(guard.ttl())
                 .acquiredAt(guard.expiresAt().minus(guard.ttl()))
                 .expiresAt(guard.expiresAt())
-                .attributes(Acquirer.published(lease.spec))
+                .attributes(RecordAttributes.of(lease.spec))
                 .build();
     }
 }

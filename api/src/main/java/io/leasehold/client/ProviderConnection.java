@@ -5,6 +5,7 @@ import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
@@ -37,6 +38,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +63,7 @@ final class ProviderConnection implements AutoCloseable {
 
     private static final String READING = "reading who holds a key";
 
-    private final EngineBuilder builder;
+    private final Settings settings;
     private final ClientThreads threads;
     private volatile @Nullable WriteLeaseProvider provider; // null until it is open
     private volatile Throwable connectFailure = new LeaseUnavailableException("the first attempt is under way");
@@ -82,10 +85,28 @@ final class ProviderConnection implements AutoCloseable {
     private volatile String lastFailure = "";
     private volatile Admission admission;
 
-    ProviderConnection(EngineBuilder builder, ClientThreads threads) {
-        this.builder = builder;
+    /**
+     * Says how the client gets its provider, and how it waits for it.
+     *
+     * @param storeName for messages
+     * @param opener blocks, and runs again for each new connection
+     * @param closesProvider whether the client opens the provider, and so closes it
+     * @param namesLockService tells that before a provider is open
+     * @param beforeFenced runs between a heartbeat that the store has fenced and the loss of its lease
+     */
+    record Settings(
+            String storeName,
+            Supplier<WriteLeaseProvider> opener,
+            boolean closesProvider,
+            BooleanSupplier namesLockService,
+            Runnable beforeFenced,
+            LeaseClock clock,
+            Admission.Blocking blocking) {}
+
+    ProviderConnection(Settings settings, ClientThreads threads) {
+        this.settings = settings;
         this.threads = threads;
-        this.admission = new Admission(OptionalInt.empty(), builder.clock(), builder.blocking);
+        this.admission = new Admission(OptionalInt.empty(), settings.clock(), settings.blocking());
     }
 
     void connect() {
@@ -93,10 +114,10 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     private void connect(int since) {
-        WriteLeaseProvider opened = builder.openProvider(threads);
+        WriteLeaseProvider opened = settings.opener().get();
         if (adopt(opened, since)) {
             hints.connectedTo(opened);
-        } else if (builder.closesProvider) {
+        } else if (settings.closesProvider()) {
             opened.close();
         }
     }
@@ -107,8 +128,8 @@ final class ProviderConnection implements AutoCloseable {
         }
         admission = new Admission(
                 Objects.requireNonNullElse(opened.maxConcurrentRequests(), OptionalInt.empty()),
-                builder.clock(),
-                builder.blocking);
+                settings.clock(),
+                settings.blocking());
         isLockService = opened.isLockService();
         provider = opened;
         return true;
@@ -116,7 +137,7 @@ final class ProviderConnection implements AutoCloseable {
 
     /** Sends nothing more until {@link #reconnect}, and gives the provider for the caller to close. A provider that the application opened stays. */
     synchronized Optional<WriteLeaseProvider> detach(String reason) {
-        if (!builder.closesProvider) {
+        if (!settings.closesProvider()) {
             return Optional.empty();
         }
         checkpoints++;
@@ -129,7 +150,7 @@ final class ProviderConnection implements AutoCloseable {
 
     /** Does not block, because the provider may need a pool that the application resumes only after this call. */
     void reconnect() {
-        if (builder.closesProvider) {
+        if (settings.closesProvider()) {
             detach("the client connects again")
                     .ifPresent(WriteLeaseProvider::close); // in case the checkpoint was not announced
             firstAttempt = new CountDownLatch(1);
@@ -139,7 +160,7 @@ final class ProviderConnection implements AutoCloseable {
     }
 
     void connectInBackground() {
-        if (builder.namesLockService()) {
+        if (settings.namesLockService().getAsBoolean()) {
             isLockService = true;
         }
         connectInBackground(checkpoints, firstAttempt);
@@ -152,17 +173,17 @@ final class ProviderConnection implements AutoCloseable {
         threads.request(() -> {
             try {
                 connect(since);
-                LOG.info("connected to {}", builder.backEnd);
+                LOG.info("connected to {}", settings.storeName());
             } catch (RuntimeException | Error e) {
                 if (LinkageErrors.isCauseOf(e)) {
-                    LOG.error("cannot connect to {}, and gives up: {}", builder.backEnd, e.getMessage());
+                    LOG.error("cannot connect to {}, and gives up: {}", settings.storeName(), e.getMessage());
                     connectFailure = e;
                     return;
                 }
                 if (!isClosed && !e.toString().equals(connectFailure.toString())) {
                     LOG.warn(
                             "cannot connect to {}; trying again every {}: {}",
-                            builder.backEnd,
+                            settings.storeName(),
                             Durations.text(CONNECT_AGAIN),
                             e.toString());
                 }
@@ -195,19 +216,15 @@ final class ProviderConnection implements AutoCloseable {
         if (opened == null) {
             LinkageErrors.throwIfCauseOf(connectFailure);
             throw new LeaseUnavailableException(
-                    "not connected to " + builder.backEnd + " yet: " + connectFailure.getMessage(), connectFailure);
+                    "not connected to " + settings.storeName() + " yet: " + connectFailure.getMessage(),
+                    connectFailure);
         }
         return opened;
     }
 
     /** Blocks until the caller may send an acquire. It closes the place before it makes another call. */
-    Admission.Place admit(PendingAcquire caller) throws InterruptedException {
-        Duration timeout = caller.requestTimeout();
-        return admit(
-                caller.spec.key(),
-                Admission.Kind.OTHER,
-                timeout,
-                Durations.max(timeout, Duration.ofNanos(caller.timeLeft())));
+    Admission.Place admit(String key, Duration timeout, Duration waitLeft) throws InterruptedException {
+        return admit(key, Admission.Kind.OTHER, timeout, Durations.max(timeout, waitLeft));
     }
 
     Admission.Place admitRelease(String key, Duration timeout) throws InterruptedException {
@@ -270,7 +287,7 @@ final class ProviderConnection implements AutoCloseable {
                 "heartbeat of '" + heartbeat.guard().key() + "'",
                 () -> connected().heartbeat(heartbeat, timeout));
         if (result instanceof HeartbeatResult.Fenced) {
-            builder.beforeFenced.run();
+            settings.beforeFenced().run();
         }
         return result;
     }
@@ -371,7 +388,7 @@ final class ProviderConnection implements AutoCloseable {
         Long since = silentSince;
         if (outage && since != null) {
             Duration silent =
-                    Duration.ofNanos(builder.clock().nanoTime() - since).truncatedTo(ChronoUnit.MILLIS);
+                    Duration.ofNanos(settings.clock().nanoTime() - since).truncatedTo(ChronoUnit.MILLIS);
             LOG.info("the store answers again, after {}", Durations.rounded(silent));
         }
         silentSince = null;
@@ -380,7 +397,7 @@ final class ProviderConnection implements AutoCloseable {
 
     private synchronized void noAnswer(LeaseException why) {
         lastFailure = String.valueOf(why.getMessage());
-        long now = builder.clock().nanoTime();
+        long now = settings.clock().nanoTime();
         Long since = silentSince;
         if (since == null) {
             silentSince = now;
@@ -398,7 +415,7 @@ final class ProviderConnection implements AutoCloseable {
     boolean works() throws InterruptedException {
         WriteLeaseProvider opened = provider;
         try {
-            if (opened != null && builder.closesProvider) {
+            if (opened != null && settings.closesProvider()) {
                 Object unused = Ping.send(opened, READ_TIMEOUT);
             }
             return true;
@@ -452,7 +469,7 @@ final class ProviderConnection implements AutoCloseable {
         }
         ProviderTraits unknown = ProviderTraits.of(Duration.ofMillis(1));
         for (Capability capability : Capability.values()) {
-            unknown = unknown.withdraw(capability, "unknown until the client is connected to " + builder.backEnd);
+            unknown = unknown.withdraw(capability, "unknown until the client is connected to " + settings.storeName());
         }
         return unknown;
     }
@@ -474,7 +491,7 @@ final class ProviderConnection implements AutoCloseable {
             isClosed = true;
         }
         WriteLeaseProvider opened = provider;
-        if (opened != null && builder.closesProvider) {
+        if (opened != null && settings.closesProvider()) {
             opened.close();
         }
     }

@@ -139,7 +139,8 @@ final class Releaser {
         });
     }
 
-    private @Nullable HeldLease runLastCallOf(HeldLease lease, OpenCalls.Call call) throws InterruptedException {
+    private @Nullable HeldLease runLastCallOf(HeldLease lease, OpenCalls.Call<HeldLease> call)
+            throws InterruptedException {
         try {
             return calls.run(call);
         } finally {
@@ -266,7 +267,7 @@ final class Releaser {
 
     /** The application's attributes stay if there is room for them. */
     private static Map<String, String> markedAsMinimumHold(LeaseSpec spec) {
-        Map<String, String> marked = new HashMap<>(Acquirer.published(spec));
+        Map<String, String> marked = new HashMap<>(RecordAttributes.of(spec));
         marked.put(LeaseSpec.MINIMUM_HOLD, "");
         if (AttributeSize.of(marked) > AcquireRequest.MAX_ATTRIBUTE_BYTES) {
             marked.keySet()

@@ -39,11 +39,11 @@ final class ScheduledTasks {
     }
 
     CompletableFuture<Void> schedule(Runnable work, Duration delay) {
-        Duration bounded = Durations.min(delay, PendingAcquire.FOREVER);
+        Duration bounded = Durations.min(delay, Timing.FOREVER);
         Task task = new Task(work, clock.nanoTime() + bounded.toNanos());
         synchronized (this) {
             if (isClosed) {
-                return CompletableFuture.failedFuture(new IllegalStateException(OpenCalls.CLOSED));
+                return CompletableFuture.failedFuture(new IllegalStateException(Admission.CLOSED));
             }
             waiting.add(task);
         }
@@ -89,7 +89,7 @@ final class ScheduledTasks {
             waiting.clear();
         }
         for (Task task : dropped) {
-            threads.complete(() -> task.result.completeExceptionally(new IllegalStateException(OpenCalls.CLOSED)));
+            threads.complete(() -> task.result.completeExceptionally(new IllegalStateException(Admission.CLOSED)));
         }
     }
 }

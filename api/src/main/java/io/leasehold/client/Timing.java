@@ -14,6 +14,9 @@ import java.time.Duration;
  */
 record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, Duration minimumHold) {
 
+    /** Stands for no limit, and still fits into a count of nanoseconds. */
+    static final Duration FOREVER = Duration.ofDays(36_500);
+
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final long LEAST_MARGIN = 5 * NANOS_PER_MILLI;
 

@@ -47,7 +47,7 @@ final class ValidityClock {
      *
      * @param threshold how far the wall clock may drift from monotonic time before boot time is asked, in nanoseconds
      */
-    record ValidityWindow(Start start, long length, long threshold) implements HeldLease.Phase {
+    record ValidityWindow(Start start, long length, long threshold) implements LeasePhase {
 
         static ValidityWindow of(Start start, Timing timing, Duration grantedTtl) {
             return new ValidityWindow(start, timing.windowNanos(grantedTtl), timing.suspendThresholdNanos(grantedTtl));

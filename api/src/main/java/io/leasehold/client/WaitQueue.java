@@ -571,7 +571,7 @@ final class WaitQueue implements Piggyback.Callers {
         }
         try {
             toClose.close();
-            left.forEach(caller -> caller.result.completeExceptionally(new IllegalStateException(OpenCalls.CLOSED)));
+            left.forEach(caller -> caller.result.completeExceptionally(new IllegalStateException(Admission.CLOSED)));
             left.forEach(acquirer::giveUpPlace);
         } finally {
             endLeaving.run();

@@ -98,7 +98,7 @@ class LogTest {
         ManualClock clock = new ManualClock();
         EngineBuilder builder = new EngineBuilder().clock(clock).require(Capability.FAIR_QUEUE);
         StoreLimitsLog limits = new StoreLimitsLog();
-        ProviderContext context = new EngineBuilder.Context(builder, new ClientThreads(builder), limits);
+        ProviderContext context = new EngineBuilder.Context(builder, builder.newThreads(), limits);
         assertThat(logged(() -> {
                     context.withdrawn(Capability.SURVIVES_RESTART, "no disk");
                     context.withdrawn(Capability.SURVIVES_FAILOVER, "no replica");
