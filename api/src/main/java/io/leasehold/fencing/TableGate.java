@@ -93,7 +93,7 @@ public final class TableGate {
                 return;
             }
         }
-        throw gaveWay(name);
+        throw tooManyConflicts(name);
     }
 
     /** False if the entry has changed meanwhile. */
@@ -168,7 +168,7 @@ public final class TableGate {
                     return;
                 }
             }
-            throw gaveWay(FLOORS);
+            throw tooManyConflicts(FLOORS);
         }
 
         @Override
@@ -200,7 +200,7 @@ public final class TableGate {
         }
     }
 
-    private static LeaseUnavailableException gaveWay(String name) {
+    private static LeaseUnavailableException tooManyConflicts(String name) {
         return new LeaseUnavailableException(
                 "the gate's entry '" + name + "' has changed during each of " + MAX_CONFLICTS + " tries");
     }

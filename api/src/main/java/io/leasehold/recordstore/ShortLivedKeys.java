@@ -35,13 +35,13 @@ final class ShortLivedKeys implements Sweeper {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
 
     /** Beyond so many records, the oldest are due at once. */
-    private static final int MANY = 4_000;
+    private static final int SWEEP_THRESHOLD = 4_000;
 
     /** Beyond so many, each release deletes one itself. That slows the application down to the pace of the sweeps. */
-    private static final int TOO_MANY = 8_000;
+    private static final int BACKPRESSURE_THRESHOLD = 8_000;
 
     /** Only reached while the store grants keys and refuses to delete them. */
-    private static final int MOST = 10_000;
+    private static final int MAX_PENDING = 10_000;
 
     private final Protocol protocol;
     private final BooleanSupplier forgetsKeys;
@@ -82,8 +82,8 @@ final class ShortLivedKeys implements Sweeper {
 
     private synchronized void add(Freed freed) {
         waiting.remove(freed.key());
-        if (waiting.size() >= MOST) {
-            warnOnce("more than " + MOST
+        if (waiting.size() >= MAX_PENDING) {
+            warnOnce("more than " + MAX_PENDING
                     + " records of short-lived keys wait for their deletion; the others are left to the daily cleanup");
             return;
         }
@@ -101,7 +101,7 @@ final class ShortLivedKeys implements Sweeper {
 
     /** Deletes one record if the sweeps fall behind. The caller's own request has succeeded, so a failure is not thrown. */
     void helpIfBehind(Deadline deadline) {
-        if (size() <= TOO_MANY) {
+        if (size() <= BACKPRESSURE_THRESHOLD) {
             return;
         }
         try {
@@ -128,7 +128,7 @@ final class ShortLivedKeys implements Sweeper {
         if (left <= 0) {
             dueUpToNanos = now - LONGEST_WAIT.toNanos() / 2;
         }
-        return Optional.of(waiting.size() > MANY || isDue(oldest) ? Duration.ZERO : Duration.ofNanos(left));
+        return Optional.of(waiting.size() > SWEEP_THRESHOLD || isDue(oldest) ? Duration.ZERO : Duration.ofNanos(left));
     }
 
     @GuardedBy("this")
@@ -148,7 +148,7 @@ final class ShortLivedKeys implements Sweeper {
         if (!isUrgent && !dueIn().equals(Optional.of(Duration.ZERO))) {
             return batch;
         }
-        boolean takesAny = isUrgent || waiting.size() > MANY;
+        boolean takesAny = isUrgent || waiting.size() > SWEEP_THRESHOLD;
         for (Iterator<Freed> all = waiting.values().iterator(); all.hasNext() && batch.size() < most; ) {
             Freed next = all.next();
             if (!takesAny && !isDue(next)) {

@@ -22,7 +22,7 @@ public record RunNote(Map<String, String> attributes, long generation, long read
     /** The attribute that names the call which wrote the note: its time in milliseconds, a space, and a random number. Released clients ignore it. */
     public static final String CALL = "leasehold.call";
 
-    /** More generations than this are the leap after a failover, and no grants. */
+    /** A failover makes the generation jump. A larger gap than this therefore does not prove that another instance ran the job. */
     private static final int MOST_GRANTS = 64;
 
     public static RunNote read(LeaseClient client, String key) throws InterruptedException {
