@@ -2,7 +2,6 @@ package io.leasehold.recordstore.spi;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Durations;
-import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseScheduler;
@@ -18,13 +17,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -43,13 +39,18 @@ import org.slf4j.LoggerFactory;
  * requests for its server. A store usually passes it to {@link BlockingStore}. Thread-safe. Times count on the machine's clock.
  *
  * <ol>
- *   <li><b>Slow is not dead.</b> A request keeps its whole timeout. Nothing aborts it because another request was answered.
+ *   <li><b>Slow is not dead.</b> A request keeps its whole timeout. Nothing aborts it because another request was answered. Before an abort, it
+ *       gets at least half a second, and twice the time of its connection's last answer. A second try is not sent if it has less time than the first one took.
  *   <li><b>No probes.</b> A connection is opened only for a request that waits.
  *   <li><b>Doubt sends new requests over new connections.</b> When a request times out, connections that have answered nothing since it was sent get no
  *       further request. A heartbeat whose key has an unanswered one is a <i>second try</i>, and takes a newer connection than that one. Calls take no
- *       connection that was idle for {@link #MAX_IDLE}.
- *   <li><b>The bound is a bound.</b> It includes connections that are being opened, and calls open at most four at a time. Heartbeats go first. A quarter
- *       of the bound is theirs alone, and half of that is kept for second tries.
+ *       connection that was idle for {@link #MAX_IDLE}, unless it answers a ping. A shared heartbeat that is silent for half a second makes the next heartbeat
+ *       of a lease a second try. If a replaced client answers before its successor, it is used again.
+ *   <li><b>The bound is a bound.</b> It includes connections that are being opened. Heartbeats go first. A quarter
+ *       of the bound is theirs alone, and half of that is kept for second tries. If the application's pool has no connection for a second try, the
+ *       first try gives up its own after five eighths of its timeout.
+ *   <li><b>Calls open at most four connections at a time.</b> A login that took half a second delays the next one by a second. A login that hangs for
+ *       ten seconds no longer counts among the four.
  *   <li><b>At most one hop.</b> A request runs on one thread of this class, so that its caller can leave at the timeout or at an interrupt. While the
  *       server answers quickly, {@link #send} uses its caller's thread instead, if the driver {@linkplain ConnectionDriver#canDisconnect can disconnect}.
  * </ol>
@@ -66,17 +67,11 @@ public final class RequestRunner<C> implements AutoCloseable {
     /** A request that had less time says nothing about its connection, and is not aborted before this. */
     static final Duration MIN_SILENCE = Duration.ofMillis(500);
 
-    /** A heartbeat that has waited for less than this is not late yet. And a driver's own timeout may come so much before ours. */
-    private static final Duration MOMENT = Duration.ofMillis(50);
+    /** A driver's own timeout may come so much before ours. */
+    private static final Duration DRIVER_TIMEOUT_TOLERANCE = Duration.ofMillis(50);
 
     /** So long a second try waits for the application's pool, and {@link #close} for the requests that nobody waits for. */
     private static final Duration GRACE = Duration.ofMillis(250);
-
-    /** A slow login counts among the four of calls for this much longer. After a stall, the connections that are there work off the backlog meanwhile. */
-    private static final Duration PAUSE_AFTER_SLOW_LOGIN = Duration.ofSeconds(1);
-
-    /** A login that takes longer may never end, so it counts among the four no more. It still counts for the bound. */
-    private static final Duration HUNG_LOGIN = Duration.ofSeconds(10);
 
     /** A caller that is blocked in the driver waits so long for an abort. A pooler passes no cancellation on after its client has disconnected. */
     private static final Duration TIME_TO_CANCEL = Duration.ofMillis(50);
@@ -99,9 +94,11 @@ public final class RequestRunner<C> implements AutoCloseable {
     @GuardedBy("this")
     private final Set<Call<?>> sent = new HashSet<>();
 
-    /** The heartbeats that wait or were sent, by key, the newest last. */
     @GuardedBy("this")
-    private final Map<String, List<Call<?>>> unanswered = new HashMap<>();
+    private final UnansweredHeartbeats<C> unanswered;
+
+    @GuardedBy("this")
+    private final LoginLimiter logins;
 
     @GuardedBy("this")
     private boolean isTrimScheduled;
@@ -129,6 +126,8 @@ public final class RequestRunner<C> implements AutoCloseable {
         this.threads = Executors.newCachedThreadPool(DaemonThreads.named(threadName));
         this.timers = clock.newScheduler(threadName + "-timer");
         this.callers = new CallerThreads(clock, timers);
+        this.unanswered = new UnansweredHeartbeats<>(shares.ofSecondTries());
+        this.logins = new LoginLimiter(timers, this::changed);
     }
 
     /**
@@ -224,7 +223,7 @@ public final class RequestRunner<C> implements AutoCloseable {
     }
 
     /**
-     * Sends a request, and again after a pause while its error may pass. Blocks until it succeeds, fails for good, or has no time for another try.
+     * Sends a request, and again after a pause while its error is transient. Blocks until it succeeds, fails for good, or has no time for another try.
      *
      * @param mayRepeat whether the request may be sent again after an error. For a write, the server must surely not have applied it
      * @throws Exception the last error, see {@link Call#await}
@@ -280,13 +279,14 @@ public final class RequestRunner<C> implements AutoCloseable {
             if (isClosed) {
                 throw new IllegalStateException("the store is closed");
             }
-            call = new Call<>(key, key == null ? null : lateHeartbeatOf(key), timeout, request);
+            call = new Call<>(
+                    key, key == null ? null : unanswered.firstTryOf(key).orElse(null), timeout, request);
             if (timeout.isZero()) {
                 call.answer.completeExceptionally(call.unsent());
                 return call;
             }
             if (key != null) {
-                unanswered.computeIfAbsent(key, any -> new ArrayList<>(2)).add(call);
+                unanswered.add(key, call);
             }
             queueOf(call).add(call);
             work = dispatch();
@@ -301,30 +301,6 @@ public final class RequestRunner<C> implements AutoCloseable {
             callers.run(Objects.requireNonNull(call.sending), call.deadline, () -> freeCaller(call));
         }
         return call;
-    }
-
-    @GuardedBy("this")
-    private @Nullable Call<?> lateHeartbeatOf(String key) {
-        Optional<Call<?>> own = unanswered.getOrDefault(key, List.of()).stream()
-                .filter(heartbeat -> clock.nanoTime() - heartbeat.sinceNanos >= MOMENT.toNanos())
-                .reduce((older, newer) -> newer);
-        return own.isPresent() || key.startsWith(LeaseAdmin.SESSIONS) ? own.orElse(null) : silentSharedHeartbeat();
-    }
-
-    /** When a shared heartbeat is overdue, one lease tries again under its own key. If all of them do, the share of second tries is too small. */
-    @GuardedBy("this")
-    private @Nullable Call<?> silentSharedHeartbeat() {
-        Call<?> shared = null;
-        int secondTries = 0;
-        for (Map.Entry<String, List<Call<?>>> ofKey : unanswered.entrySet()) {
-            for (Call<?> heartbeat : ofKey.getValue()) {
-                secondTries += heartbeat.kind == Kind.SECOND_TRY ? 1 : 0;
-                if (ofKey.getKey().startsWith(LeaseAdmin.SESSIONS) && heartbeat.isSilent()) {
-                    shared = heartbeat;
-                }
-            }
-        }
-        return secondTries < shares.ofSecondTries() ? shared : null;
     }
 
     @GuardedBy("this")
@@ -373,12 +349,14 @@ public final class RequestRunner<C> implements AutoCloseable {
                 shares.sent(call.kind, 1);
                 sent.add(call);
                 work.add(call.sending);
-            } else if (!call.isOpening && shares.mayOpen(call.kind)) {
+            } else if (!call.isOpening
+                    && shares.mayOpen(call.kind)
+                    && (call.kind != Kind.CALL || logins.hasFreePermit())) {
                 Links.Opening<C> opening = links.beginOpening(call.kind);
                 if (opening != null) {
                     call.isOpening = true;
                     shares.opening(call.kind, 1);
-                    work.add(new Opening(call, opening));
+                    work.add(new Opening(call, opening, call.kind == Kind.CALL ? logins.begin() : null));
                 }
             }
         }
@@ -417,32 +395,13 @@ public final class RequestRunner<C> implements AutoCloseable {
         private final Links.Opening<C> opening;
         private final long startNanos = clock.nanoTime();
 
-        // guarded by the runner
-        private boolean isAmongFour;
-        private LeaseScheduler.@Nullable Timer leaving;
+        /** Null for a heartbeat. */
+        private final LoginLimiter.@Nullable Login login;
 
-        Opening(Call<?> owner, Links.Opening<C> opening) {
+        Opening(Call<?> owner, Links.Opening<C> opening, LoginLimiter.@Nullable Login login) {
             this.owner = owner;
             this.opening = opening;
-            if (owner.kind == Kind.CALL) {
-                isAmongFour = true;
-                shares.openingOfCalls(1);
-                leaveFourAfter(HUNG_LOGIN);
-            }
-        }
-
-        private void leaveFourAfter(Duration delay) {
-            synchronized (RequestRunner.this) {
-                if (leaving != null) {
-                    leaving.cancel();
-                }
-                if (isAmongFour && (delay.isZero() || isClosed)) {
-                    isAmongFour = false;
-                    shares.openingOfCalls(-1);
-                } else if (isAmongFour) {
-                    leaving = timers.schedule(() -> changed(() -> leaveFourAfter(Duration.ZERO)), delay);
-                }
-            }
+            this.login = login;
         }
 
         @Override
@@ -468,8 +427,9 @@ public final class RequestRunner<C> implements AutoCloseable {
             shares.opening(owner.kind, -1);
             links.endOpening(connection);
             boolean wasSlow = clock.nanoTime() - startNanos >= MIN_SILENCE.toNanos();
-            leaveFourAfter(
-                    wasSlow && connection != null && !links.isBorrowed() ? PAUSE_AFTER_SLOW_LOGIN : Duration.ZERO);
+            if (login != null) {
+                login.end(wasSlow && connection != null && !links.isBorrowed());
+            }
         }
 
         @Override
@@ -541,8 +501,10 @@ public final class RequestRunner<C> implements AutoCloseable {
                 }
                 call.thread = null;
                 call.hasEnded = true;
-                forgetHeartbeat(call, outcome == Outcome.ANSWERED);
-                if (outcome == Outcome.FAILED && call.deadline.left().compareTo(MOMENT) < 0 && call.isSilent()) {
+                removeHeartbeat(call, outcome == Outcome.ANSWERED);
+                if (outcome == Outcome.FAILED
+                        && call.deadline.left().compareTo(DRIVER_TIMEOUT_TOLERANCE) < 0
+                        && call.isSilent()) {
                     links.doubt(link, call.sinceNanos);
                 }
                 if (outcome == Outcome.ANSWERED) {
@@ -600,21 +562,15 @@ public final class RequestRunner<C> implements AutoCloseable {
     private synchronized boolean withdraw(Call<?> call) {
         boolean wasWaiting = call.link == null && queueOf(call).remove(call);
         if (wasWaiting) {
-            forgetHeartbeat(call, false);
+            removeHeartbeat(call, false);
             notifyAll();
         }
         return wasWaiting;
     }
 
-    /** An answer shows that the server is only slow, so the tries that began later make no second try of the key's next heartbeat. */
-    private synchronized void forgetHeartbeat(Call<?> call, boolean isAnswered) {
-        List<Call<?>> all = unanswered.getOrDefault(call.key, List.of());
-        int place = all.indexOf(call);
-        if (place >= 0) {
-            all.subList(place, isAnswered ? all.size() : place + 1).clear();
-            if (all.isEmpty()) {
-                unanswered.remove(call.key);
-            }
+    private synchronized void removeHeartbeat(Call<?> call, boolean isAnswered) {
+        if (call.key != null) {
+            unanswered.remove(call.key, call, isAnswered);
         }
     }
 
@@ -707,6 +663,7 @@ public final class RequestRunner<C> implements AutoCloseable {
                 return;
             }
             isClosed = true;
+            logins.close();
             awaitRequests(new Deadline(grace, LeaseClock.system()));
             for (Deque<Call<?>> queue : List.of(waitingHeartbeats, waitingCalls)) {
                 queue.forEach(call ->
@@ -861,8 +818,16 @@ public final class RequestRunner<C> implements AutoCloseable {
             }
         }
 
-        private boolean isSilent() {
-            return clock.nanoTime() - sinceNanos >= MIN_SILENCE.toNanos();
+        boolean isSecondTry() {
+            return kind == Kind.SECOND_TRY;
+        }
+
+        boolean isSilent() {
+            return hasWaited(MIN_SILENCE);
+        }
+
+        boolean hasWaited(Duration time) {
+            return clock.nanoTime() - sinceNanos >= time.toNanos();
         }
 
         private TimeoutException noAnswer() {

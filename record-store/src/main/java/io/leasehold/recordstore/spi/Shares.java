@@ -5,9 +5,6 @@ final class Shares {
 
     private static final int MIN_CONNECTIONS = 3;
 
-    /** A server that stands still would otherwise get a login for each waiting call. */
-    private static final int MAX_OPENINGS_OF_CALLS = 4;
-
     enum Kind {
         CALL,
         HEARTBEAT,
@@ -23,8 +20,6 @@ final class Shares {
 
     /** Includes {@link #sent}. */
     private final Counts sentOrOpening = new Counts();
-
-    private int openingsOfCalls;
 
     private Shares(int all, int ofCalls, int ofSecondTries) {
         this.all = all;
@@ -63,7 +58,7 @@ final class Shares {
     }
 
     boolean mayOpen(Kind kind) {
-        return sentOrOpening.hasRoomFor(kind) && (kind != Kind.CALL || openingsOfCalls < MAX_OPENINGS_OF_CALLS);
+        return sentOrOpening.hasRoomFor(kind);
     }
 
     void sent(Kind kind, int change) {
@@ -73,10 +68,6 @@ final class Shares {
 
     void opening(Kind kind, int change) {
         sentOrOpening.add(kind, change);
-    }
-
-    void openingOfCalls(int change) {
-        openingsOfCalls += change;
     }
 
     private final class Counts {
