@@ -35,7 +35,7 @@ final class DatabaseUri {
      *
      * @param others the settings that are meant for the driver
      */
-    static DriverUrl.Reading reading(ProviderSettings uri, Map<String, String> others) {
+    static DriverUrl.UrlVariant variant(ProviderSettings uri, Map<String, String> others) {
         String driver = DRIVERS.getOrDefault(uri.scheme(), uri.scheme());
         boolean isPostgreSql = driver.equals("postgresql");
         String database = uri.path().replaceFirst("^/", "");
@@ -64,7 +64,8 @@ final class DatabaseUri {
         });
         // of the drivers, only PostgreSQL's decodes the name
         String name = isPostgreSql ? URLEncoder.encode(database, StandardCharsets.UTF_8) : database;
-        return new DriverUrl.Reading("jdbc:" + driver + "://" + String.join(",", uri.hosts()) + "/" + name, properties);
+        return new DriverUrl.UrlVariant(
+                "jdbc:" + driver + "://" + String.join(",", uri.hosts()) + "/" + name, properties);
     }
 
     private static void put(Map<String, String> properties, String name, String value) {

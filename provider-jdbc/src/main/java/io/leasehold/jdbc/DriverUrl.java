@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Connects to a JDBC URL. The driver gets the URL as it was written, without the provider's own settings.
  *
- * <p>URLs with percent escapes work too where the driver does not decode them, as in a password for MariaDB. If the server refuses one reading of
+ * <p>URLs with percent escapes work too where the driver does not decode them, as in a password for MariaDB. If the server refuses one variant of
  * the URL, the other one is tried. Both always name the same database.
  */
 final class DriverUrl implements ConnectionSource {
@@ -33,10 +33,10 @@ final class DriverUrl implements ConnectionSource {
 
     private final String base;
     private final PrimaryFinder primary;
-    private volatile List<Reading> readings;
+    private volatile List<UrlVariant> variants;
 
     /** What a driver is given. */
-    record Reading(String url, Map<String, String> properties) {
+    record UrlVariant(String url, Map<String, String> properties) {
 
         Connection connect() throws SQLException {
             int furtherAddresses = AnyAddressSocketFactory.furtherAddresses(url);
@@ -62,21 +62,21 @@ final class DriverUrl implements ConnectionSource {
             }
         }
 
-        Reading with(String name, String value) {
+        UrlVariant with(String name, String value) {
             Map<String, String> all = new HashMap<>(properties);
             all.put(name, value);
-            return new Reading(url, all);
+            return new UrlVariant(url, all);
         }
 
         /** Also takes them out of the URL, where they would win. */
-        Reading replacing(Map<String, String> values) {
+        UrlVariant replacing(Map<String, String> values) {
             String rest = url;
             for (String name : values.keySet()) {
                 rest = rest.replaceAll("(?<=[?&])" + Pattern.quote(name) + "=[^&]*&?", "");
             }
             Map<String, String> all = new HashMap<>(properties);
             all.putAll(values);
-            return new Reading(rest.replaceFirst("[?&]$", ""), all);
+            return new UrlVariant(rest.replaceFirst("[?&]$", ""), all);
         }
 
         boolean sets(String name) {
@@ -106,15 +106,15 @@ final class DriverUrl implements ConnectionSource {
         }
     }
 
-    private DriverUrl(String shown, String base, List<Reading> readings) {
-        this(shown, base, readings, new PrimaryFinder());
+    private DriverUrl(String shown, String base, List<UrlVariant> variants) {
+        this(shown, base, variants, new PrimaryFinder());
     }
 
-    private DriverUrl(String shown, String base, List<Reading> readings, PrimaryFinder primary) {
+    private DriverUrl(String shown, String base, List<UrlVariant> variants, PrimaryFinder primary) {
         this.primary = primary;
         this.shown = shown;
         this.base = base;
-        this.readings = readings;
+        this.variants = variants;
     }
 
     /**
@@ -125,24 +125,24 @@ final class DriverUrl implements ConnectionSource {
      */
     static DriverUrl of(ProviderSettings settings, Set<String> own, Map<String, String> others) {
         if (DatabaseUri.DRIVERS.containsKey(settings.scheme())) {
-            Reading translated = DatabaseUri.reading(settings, others);
+            UrlVariant translated = DatabaseUri.variant(settings, others);
             return new DriverUrl(Secrets.maskValue(translated.url()), translated.url(), List.of(translated))
                     .requireDriver();
         }
-        Reading decoded = new Reading("jdbc:" + settings.path(), others);
+        UrlVariant decoded = new UrlVariant("jdbc:" + settings.path(), others);
         if (decoded.url()
                 .matches("(?s)jdbc:(postgresql|mariadb):.*//[^/]*@.*")) { // these drivers would log the password
             throw new IllegalArgumentException(
                     "the URL has credentials before its host; needed: ?user=...&password=...");
         }
         Optional<String> url = settings.jdbcUrl();
-        List<Reading> readings = url.isEmpty() ? List.of(decoded) : readings(url.get(), own, decoded);
-        return new DriverUrl(settings.toString(), readings.get(0).url().replaceFirst("(?s)\\?.*", ""), readings)
+        List<UrlVariant> variants = url.isEmpty() ? List.of(decoded) : variants(url.get(), own, decoded);
+        return new DriverUrl(settings.toString(), variants.get(0).url().replaceFirst("(?s)\\?.*", ""), variants)
                 .requireDriver();
     }
 
-    private static List<Reading> readings(String url, Set<String> own, Reading decoded) {
-        Reading written = asWritten(url, own, decoded.properties());
+    private static List<UrlVariant> variants(String url, Set<String> own, UrlVariant decoded) {
+        UrlVariant written = asWritten(url, own, decoded.properties());
         boolean hasEscapedName = url.matches("(?s)[^?;]*%.*");
         if (url.startsWith("jdbc:h2:")) { // its URLs have no query
             return hasEscapedName || written.url().contains("?") || !url.contains("%")
@@ -156,10 +156,10 @@ final class DriverUrl implements ConnectionSource {
     }
 
     /** What the application has set beside the URL becomes properties. */
-    private static Reading asWritten(String url, Set<String> own, Map<String, String> others) {
+    private static UrlVariant asWritten(String url, Set<String> own, Map<String, String> others) {
         String[] parts = url.split("\\?", 2);
         if (parts.length == 1) {
-            return new Reading(url, others);
+            return new UrlVariant(url, others);
         }
         Map<String, String> beside = new HashMap<>(others);
         List<String> kept = new ArrayList<>();
@@ -175,7 +175,7 @@ final class DriverUrl implements ConnectionSource {
                 taken.add(name);
             }
         }
-        return new Reading(kept.isEmpty() ? parts[0] : parts[0] + "?" + String.join("&", kept), beside);
+        return new UrlVariant(kept.isEmpty() ? parts[0] : parts[0] + "?" + String.join("&", kept), beside);
     }
 
     /** The same database with other credentials. */
@@ -183,8 +183,8 @@ final class DriverUrl implements ConnectionSource {
         return new DriverUrl(
                 shown,
                 base,
-                readings.stream()
-                        .map(reading -> reading.replacing(credentials))
+                variants.stream()
+                        .map(variant -> variant.replacing(credentials))
                         .distinct()
                         .toList(),
                 primary);
@@ -192,7 +192,7 @@ final class DriverUrl implements ConnectionSource {
 
     @Override
     public Connection getConnection() throws SQLException {
-        List<Reading> known = readings;
+        List<UrlVariant> known = variants;
         try {
             return connect(known.get(0));
         } catch (SQLException first) {
@@ -201,7 +201,7 @@ final class DriverUrl implements ConnectionSource {
             }
             try {
                 Connection connection = connect(known.get(1));
-                readings = List.of(known.get(1), known.get(0));
+                variants = List.of(known.get(1), known.get(0));
                 return connection;
             } catch (SQLException second) {
                 first.addSuppressed(second);
@@ -210,23 +210,23 @@ final class DriverUrl implements ConnectionSource {
         }
     }
 
-    private Connection connect(Reading reading) throws SQLException {
+    private Connection connect(UrlVariant variant) throws SQLException {
         try {
-            if (base.startsWith("jdbc:postgresql:") && !reading.sets(PrimaryFinder.SETTING)) {
-                return primary.connect(reading);
+            if (base.startsWith("jdbc:postgresql:") && !variant.sets(PrimaryFinder.SETTING)) {
+                return primary.connect(variant);
             }
-            if (!base.startsWith("jdbc:mysql:") || hasDriver(reading.url())) {
-                return reading.connect();
+            if (!base.startsWith("jdbc:mysql:") || hasDriver(variant.url())) {
+                return variant.connect();
             }
-            return MySqlByMariaDbDriver.connect(reading);
+            return MySqlByMariaDbDriver.connect(variant);
         } catch (SQLException e) {
-            throw withoutSecrets(e, reading);
+            throw withoutSecrets(e, variant);
         }
     }
 
     /** Drivers quote the URL, and servers quote a name or a value that has swallowed the password behind it. */
-    private SQLException withoutSecrets(SQLException e, Reading reading) {
-        String rest = reading.url().replaceFirst("jdbc:\\w+:", "");
+    private SQLException withoutSecrets(SQLException e, UrlVariant variant) {
+        String rest = variant.url().replaceFirst("jdbc:\\w+:", "");
         String message = String.valueOf(e.getMessage());
         String masked = Secrets.maskMessage(
                 shown.endsWith(rest) ? message : message.replace(rest, shown.replaceFirst("jdbc:\\w+:", "")));

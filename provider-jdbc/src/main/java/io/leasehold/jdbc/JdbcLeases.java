@@ -174,8 +174,7 @@ public final class JdbcLeases implements ProviderBuilder {
                     connector,
                     kept,
                     required,
-                    new JdbcRecordStore.Options(
-                            believesClock, scope, sharesSessions, canCreate, holdsUnicode, readsUncommitted),
+                    new StoreOptions(believesClock, scope, sharesSessions, canCreate, holdsUnicode, readsUncommitted),
                     context);
         } catch (Exception e) {
             requests.close();

@@ -2,7 +2,7 @@ package io.leasehold.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasehold.jdbc.DriverUrl.Reading;
+import io.leasehold.jdbc.DriverUrl.UrlVariant;
 import java.net.URL;
 import java.net.URLDecoder;
 import java.sql.Connection;
@@ -20,28 +20,28 @@ final class MySqlByMariaDbDriver {
 
     private MySqlByMariaDbDriver() {}
 
-    static Connection connect(Reading reading) throws SQLException {
-        Matcher parts = URL.matcher(reading.url());
+    static Connection connect(UrlVariant variant) throws SQLException {
+        Matcher parts = URL.matcher(variant.url());
         if (!parts.matches()) {
             throw new SQLException("the URL has another form than jdbc:mysql://host/database", "08001");
         }
         String url = "jdbc:mariadb:" + parts.group("mode") + parts.group("rest");
         Map<String, String> properties = properties(parts);
-        properties.putAll(reading.properties());
+        properties.putAll(variant.properties());
         boolean prefersTls = properties.getOrDefault("sslMode", "PREFERRED").equalsIgnoreCase("PREFERRED");
         if (!prefersTls || properties.containsKey("useSSL")) {
-            return new Reading(url, properties).connect();
+            return new UrlVariant(url, properties).connect();
         }
         // as MySQL's driver does it: without TLS, MySQL refuses a first login with its default authentication
         properties.put("sslMode", "trust");
         try {
-            return new Reading(url, properties).connect();
+            return new UrlVariant(url, properties).connect();
         } catch (SQLException e) {
             if (!String.valueOf(e.getMessage()).contains("ssl not enabled in the server")) {
                 throw e;
             }
             properties.put("sslMode", "disable");
-            return new Reading(url, properties).connect();
+            return new UrlVariant(url, properties).connect();
         }
     }
 

@@ -1,7 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.sql.Pgpool;
-import io.leasehold.jdbc.DriverUrl.Reading;
+import io.leasehold.jdbc.DriverUrl.UrlVariant;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -19,29 +19,29 @@ final class PrimaryFinder {
     /** Whether the driver has refused a server that takes writes. Then it is not asked first, which would cost a login each time. */
     private volatile boolean isBehindPgpool;
 
-    /** The reading must leave the setting open. */
-    Connection connect(Reading reading) throws SQLException {
+    /** The variant must leave the setting open. */
+    Connection connect(UrlVariant variant) throws SQLException {
         if (isBehindPgpool) {
-            Optional<Connection> writable = connectIfWritable(reading);
+            Optional<Connection> writable = connectIfWritable(variant);
             if (writable.isPresent()) {
                 return writable.get();
             }
             isBehindPgpool = false;
         }
         try {
-            return reading.with(SETTING, "primary").connect();
+            return variant.with(SETTING, "primary").connect();
         } catch (SQLException refusal) {
             if (!String.valueOf(refusal.getMessage()).contains(SETTING)) {
                 throw refusal;
             }
-            Connection connection = connectIfWritable(reading).orElseThrow(() -> refusal);
+            Connection connection = connectIfWritable(variant).orElseThrow(() -> refusal);
             isBehindPgpool = true;
             return connection;
         }
     }
 
-    private static Optional<Connection> connectIfWritable(Reading reading) throws SQLException {
-        Connection connection = reading.connect();
+    private static Optional<Connection> connectIfWritable(UrlVariant variant) throws SQLException {
+        Connection connection = variant.connect();
         boolean isWritable = false;
         try (Statement statement = connection.createStatement();
                 ResultSet row =

@@ -13,21 +13,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DatabaseUriTest {
 
-    private static DriverUrl.Reading reading(String uri) {
+    private static DriverUrl.UrlVariant variant(String uri) {
         ProviderSettings settings = ProviderSettings.parse(uri);
-        return DatabaseUri.reading(settings, settings.others(List.of()));
+        return DatabaseUri.variant(settings, settings.others(List.of()));
     }
 
     @Test
     void theDriverGetsTheLoginAndTheSettingsByItsOwnNames() {
-        DriverUrl.Reading postgres =
-                reading("postgresql://app:p%40s:s+@a:1,b/my%20shop+?sslmode=require&application_name=jobs");
+        DriverUrl.UrlVariant postgres =
+                variant("postgresql://app:p%40s:s+@a:1,b/my%20shop+?sslmode=require&application_name=jobs");
         assertThat(postgres.url()).isEqualTo("jdbc:postgresql://a:1,b/my+shop%2B");
         assertThat(postgres.properties())
                 .isEqualTo(
                         Map.of("user", "app", "password", "p@s:s+", "sslmode", "require", "ApplicationName", "jobs"));
 
-        DriverUrl.Reading mysql = reading("mysql://app@db/shop?ssl-mode=VERIFY_CA");
+        DriverUrl.UrlVariant mysql = variant("mysql://app@db/shop?ssl-mode=VERIFY_CA");
         assertThat(mysql.url()).isEqualTo("jdbc:mysql://db/shop");
         assertThat(mysql.properties()).isEqualTo(Map.of("user", "app", "sslMode", "VERIFY_CA"));
     }

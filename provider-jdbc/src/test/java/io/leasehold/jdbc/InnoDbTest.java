@@ -202,9 +202,9 @@ class InnoDbTest {
         for (String url : List.of(
                 "//127.0.0.1:PORT/leases?user=app&password=p%40ss&serverTimezone=UTC",
                 "//app:p%40ss@127.0.0.1:PORT/leases?sslMode=PREFERRED")) {
-            DriverUrl.Reading reading =
-                    new DriverUrl.Reading("jdbc:mysql:" + url.replace("PORT", "" + server.port()), Map.of());
-            try (Connection connection = MySqlByMariaDbDriver.connect(reading)) {
+            DriverUrl.UrlVariant variant =
+                    new DriverUrl.UrlVariant("jdbc:mysql:" + url.replace("PORT", "" + server.port()), Map.of());
+            try (Connection connection = MySqlByMariaDbDriver.connect(variant)) {
                 assertThat(connection.getMetaData().getDriverName()).contains("MariaDB");
                 assertThat(connection.getCatalog()).isEqualTo("leases");
             }

@@ -1,0 +1,84 @@
+package io.leasehold.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasehold.LeaseRecord;
+import io.leasehold.recordstore.RecordStore.Stored;
+import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.json.RecordCodec;
+import io.leasehold.recordstore.spi.KeyNames;
+import io.leasehold.recordstore.spi.ServerLife;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads records and their names from the table. The read of a record also asks the server for its state. Thread-safe. */
+final class RowReader {
+
+    /** The time, for statements that have no condition which the server always evaluates. */
+    static final String NOW_IF_COMMITS = "case when 1 = 1{commits} then {now} end";
+
+    static final String READ =
+            "select " + NOW_IF_COMMITS + ", {server}, written, server, version, {record}, {start}, {loss}, {readOnly}"
+                    + ", {waitsForStandby} from (select 1 as one) always left join leasehold on name = ?";
+    private static final String NAMES = "select name from leasehold where name > ?"
+            + " and (name like ? escape '!' or name like ? escape '!'){commits} order by name limit 1000";
+
+    private final Table table;
+    private final StoreOptions options;
+    private final Statements statements;
+    private final ServerLife server;
+    private final ServerState state;
+
+    RowReader(Table table, StoreOptions options, Statements statements, ServerLife server, ServerState state) {
+        this.table = table;
+        this.options = options;
+        this.statements = statements;
+        this.server = server;
+        this.state = state;
+    }
+
+    Optional<Stored> read(SqlConnection connection, String key) throws SQLException {
+        try (PreparedStatement read = statements.prepare(connection, READ, KeyNames.of(key));
+                ResultSet row = read.executeQuery()) {
+            return stored(key, row);
+        }
+    }
+
+    Optional<Stored> stored(String key, ResultSet row) throws SQLException {
+        row.next();
+        state.heard(row);
+        return recordIn(key, row);
+    }
+
+    Optional<Stored> recordIn(String key, ResultSet row) throws SQLException {
+        String version = row.getString(5);
+        if (version == null) {
+            return Optional.empty();
+        }
+        Duration age = options.believesClock() ? server.age(row.getString(4), row.getLong(3)) : Duration.ZERO;
+        byte[] json =
+                table.database().hasBytes() ? row.getBytes(6) : row.getString(6).getBytes(UTF_8);
+        LeaseRecord record = RecordCodec.decode(key, json);
+        return Optional.of(new Stored(record, new Version(version).noting(record), age));
+    }
+
+    List<String> names(SqlConnection connection, String after, String prefix) throws SQLException {
+        List<String> patterns = KeyNames.prefixes(prefix).stream()
+                .map(start -> start.replace("_", "!_") + "%")
+                .toList();
+        List<String> names = new ArrayList<>();
+        try (PreparedStatement select = statements.prepare(
+                        connection, NAMES, after, patterns.get(0), patterns.get(patterns.size() - 1));
+                ResultSet rows = select.executeQuery()) {
+            while (rows.next()) {
+                names.add(rows.getString(1));
+            }
+        }
+        return names;
+    }
+}

@@ -1,0 +1,19 @@
+package io.leasehold.jdbc;
+
+/**
+ * Holds what the user has chosen for a store, and what its opening has found.
+ *
+ * @param believesClock whether the server's clock tells how old a record is
+ * @param scope see {@link Table#scope}; empty unless the database notifies
+ * @param sharesSessions see {@link Pooler}
+ * @param canCreate false for a driver of PostgreSQL that may not take several statements in one request
+ * @param holdsUnicode see {@link Table#holdsUnicode}
+ * @param readsUncommitted see {@link Database#readsUncommitted}
+ */
+record StoreOptions(
+        boolean believesClock,
+        String scope,
+        boolean sharesSessions,
+        boolean canCreate,
+        boolean holdsUnicode,
+        boolean readsUncommitted) {}
