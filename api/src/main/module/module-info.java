@@ -19,6 +19,7 @@ module io.leasehold {
     exports io.leasehold.internal.lockservice;
     exports io.leasehold.internal.shutdown;
     exports io.leasehold.internal.sql;
+    exports io.leasehold.internal.text;
 
     uses io.leasehold.LeaseClient.Builder;
     uses io.leasehold.spi.WriteLeaseProviderFactory;

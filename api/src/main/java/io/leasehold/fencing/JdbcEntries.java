@@ -4,6 +4,7 @@ import io.leasehold.Fence;
 import io.leasehold.FencingToken;
 import io.leasehold.LeaseId;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.text.SharedPhrases;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -33,7 +34,7 @@ final class JdbcEntries implements Pruning.Entries {
     void requireOlderBuildsKeptOut() throws SQLException {
         if (!new FloorsTable(sql).exists() || acceptsUnmarkedInsert()) {
             throw new UnsafeBackendException(
-                    "table leasehold_gate",
+                    SharedPhrases.UNPREPARED_GATE_TABLE,
                     "one that is not prepared for pruning",
                     "one that JdbcFencingGate.enablePruning has changed, on a server that enforces constraints");
         }

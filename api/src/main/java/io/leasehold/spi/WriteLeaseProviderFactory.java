@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.Secrets;
+import io.leasehold.internal.text.SharedPhrases;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -164,7 +165,7 @@ public interface WriteLeaseProviderFactory {
                     + " META-INF/services, in Maven with the ServicesResourceTransformer (docs/operate/class-paths.md)";
         }
         if (!artifact.isEmpty()) {
-            return "add the artifact leasehold-" + artifact + " or correct the scheme";
+            return SharedPhrases.MISSING_ARTIFACT + "leasehold-" + artifact + " or correct the scheme";
         }
         return scheme.matches("https?")
                 ? "the scheme names the kind of server, as in etcd://host:2379?tls=on"

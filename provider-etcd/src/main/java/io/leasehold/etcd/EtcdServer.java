@@ -9,6 +9,7 @@ import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.etcd.EtcdConnection.Sent;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.spi.Deadline;
 import java.lang.module.ModuleDescriptor.Version;
 import java.time.Duration;
@@ -92,8 +93,8 @@ final class EtcdServer {
         if (voters > 0 && voters < MEMBERS_TO_LOSE_ONE) {
             missing.put(
                     Capability.SURVIVES_FAILOVER,
-                    "etcd has " + voters + " voting member" + (voters == 1 ? "" : "s") + "; it takes "
-                            + MEMBERS_TO_LOSE_ONE + " to go on without one");
+                    "etcd " + (voters == 1 ? SharedPhrases.SINGLE_VOTER : "has " + voters + " voting members;")
+                            + " it takes " + MEMBERS_TO_LOSE_ONE + " to go on without one");
         }
         Quota quota = new Quota(connection, probe, targets, tls);
         history(quota, answering, faults);

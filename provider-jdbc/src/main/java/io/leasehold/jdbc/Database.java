@@ -2,6 +2,7 @@ package io.leasehold.jdbc;
 
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.internal.sql.Pgpool;
+import io.leasehold.internal.text.SharedPhrases;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -34,7 +35,7 @@ enum Database {
             "cast(extract(epoch from current_timestamp) * 1000000 as bigint)",
             "'h2'",
             "0",
-            "'H2 writes a commit to the disk up to half a second later'");
+            "'" + SharedPhrases.H2_COMMITS_LATE + " to the disk up to half a second later'");
 
     final String now;
     final String server;

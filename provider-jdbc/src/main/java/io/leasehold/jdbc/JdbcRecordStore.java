@@ -8,6 +8,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.BlockingStore;
 import io.leasehold.recordstore.spi.KeyNames;
@@ -184,16 +185,17 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         if (options.believesClock()) {
             live.without(
                     Capability.CLOCK_FREE_EXPIRY,
-                    "the server's clock tells a new contender how old a lease is, unless server-clock=ignored");
+                    "the server's clock tells a new contender how old a lease is, " + SharedPhrases.USES_SERVER_CLOCK);
         }
         Database kind = table.database();
         if (kind == Database.H2 || (kind == Database.MYSQL && !table.tellsStart())) {
-            live.without(Capability.SURVIVES_FAILOVER, "the server does not tell when it started");
+            live.without(Capability.SURVIVES_FAILOVER, "the server " + SharedPhrases.NO_START_TIME);
         }
         if (notifications.isEmpty()) {
             String why = kind == Database.POSTGRESQL
-                    ? "a pooler such as PgBouncer may share sessions, so LISTEN would reach other clients; pool_mode=session keeps them apart"
-                    : "only PostgreSQL notifies";
+                    ? SharedPhrases.BEHIND_POOLER
+                            + " may share sessions, so LISTEN would reach other clients; pool_mode=session keeps them apart"
+                    : SharedPhrases.NO_SQL_NOTIFICATIONS;
             live.without(Capability.PUSH_WATCH, why)
                     .waiting(POLLING, POLLING, 9)
                     .pollInterval(POLL_INTERVAL);

@@ -3,6 +3,7 @@ package io.leasehold.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.text.SharedPhrases;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -91,7 +92,7 @@ record Table(Database database, String name, String quoted, boolean tellsStart) 
             }
             throw new UnsafeBackendException(
                     "table " + name,
-                    "not usable: " + e.getMessage() + refusal,
+                    SharedPhrases.UNUSABLE_TABLE + ": " + e.getMessage() + refusal,
                     "the permission to select, insert, update and delete in the table that this creates:\n" + script());
         }
     }

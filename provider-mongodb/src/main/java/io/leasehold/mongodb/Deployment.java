@@ -4,6 +4,7 @@ import com.mongodb.connection.ClusterConnectionMode;
 import com.mongodb.connection.ClusterDescription;
 import io.leasehold.Capability;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.text.SharedPhrases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -74,13 +75,13 @@ record Deployment(Kind kind, int members, int arbiters, boolean isDirect, Option
         Map<Capability, String> limits = new EnumMap<>(Capability.class);
         if (kind != Kind.REPLICA_SET) {
             // A router holds each change back until all shards have logged a later one, which takes an idle one 10 s.
-            limits.put(Capability.PUSH_WATCH, "only a replica set notifies at once, so waiters poll");
+            limits.put(Capability.PUSH_WATCH, SharedPhrases.NO_CHANGE_STREAMS + " at once, so waiters poll");
         }
         if (kind != Kind.SHARDED && members < 2) {
-            limits.put(Capability.SURVIVES_FAILOVER, "the server has no replica");
+            limits.put(Capability.SURVIVES_FAILOVER, "the server " + SharedPhrases.NO_REPLICA);
         }
         imitation.ifPresent(name -> {
-            limits.put(Capability.PUSH_WATCH, "only a replica set notifies at once, and " + name + " is none");
+            limits.put(Capability.PUSH_WATCH, SharedPhrases.NO_CHANGE_STREAMS + " at once, and " + name + " is none");
             limits.put(
                     Capability.SURVIVES_FAILOVER,
                     name + " does not follow the write concern; see provider-mongodb/README.md");

@@ -14,6 +14,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
 import io.leasehold.Watch;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.GrantText;
@@ -640,7 +641,7 @@ final class RedisRecordStore implements RecordStore {
         if (believesClock) {
             live.without(
                     Capability.CLOCK_FREE_EXPIRY,
-                    "the server's clock tells a new contender how old a lease is, unless server-clock=ignored");
+                    "the server's clock tells a new contender how old a lease is, " + SharedPhrases.USES_SERVER_CLOCK);
         }
         return live.build();
     }

@@ -5,6 +5,7 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.spi.Deadline;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
@@ -52,7 +53,7 @@ final class ServerSettings {
             learn(server, facts);
         }
         if (!haveReplicas()) { // only now: each failover leaves the new master alone for a moment
-            context.withdrawn(Capability.SURVIVES_FAILOVER, "the server has no replica");
+            context.withdrawn(Capability.SURVIVES_FAILOVER, "the server " + SharedPhrases.NO_REPLICA);
         }
     }
 

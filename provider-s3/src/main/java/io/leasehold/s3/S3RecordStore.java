@@ -8,6 +8,7 @@ import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.BlockingStore;
@@ -44,8 +45,8 @@ final class S3RecordStore extends BlockingStore<S3Client> {
     private final ObjectNames names;
     private final Optional<Duration> redDbTtl;
     private final UnaryOperator<StoreFeatures.Builder> readCosts;
-    private volatile Optional<String> obstacleToForgetting = Optional.of(
-            "the cleanup is off by default; set forget-keys=on (for a folder that is in use, first read docs/operate/upgrade.md)");
+    private volatile Optional<String> obstacleToForgetting = Optional.of("the cleanup is off by default; "
+            + SharedPhrases.CLEANUP_IS_OFF + " (for a folder that is in use, first read docs/operate/upgrade.md)");
 
     /**
      * Sends nothing yet.

@@ -2,6 +2,7 @@ package io.leasehold.zookeeper;
 
 import io.leasehold.Capability;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.spi.Retries;
 import io.leasehold.spi.Deadline;
 import io.leasehold.zookeeper.Requests.Read;
@@ -104,7 +105,9 @@ final class Namespace {
         allowsChildren = NewZnodes.allowsChildren(acl);
         isEnsemble = isEnsemble(configuration, deadline);
         if (!isEnsemble) {
-            missing.put(Capability.SURVIVES_FAILOVER, "the server stands alone: it is no member of an ensemble");
+            missing.put(
+                    Capability.SURVIVES_FAILOVER,
+                    "the server " + SharedPhrases.NO_ENSEMBLE + ": it is no member of an ensemble");
         }
         if (isCleanupOn()) {
             obstacleToForgetting(zk, deadline).ifPresent(reason -> missing.put(Capability.FORGETS_KEYS, reason));

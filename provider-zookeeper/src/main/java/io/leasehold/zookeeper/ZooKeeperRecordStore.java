@@ -10,6 +10,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
@@ -94,7 +95,8 @@ final class ZooKeeperRecordStore implements RecordStore {
                 : declared.toBuilder()
                         .without(
                                 Capability.FORGETS_KEYS,
-                                "the cleanup is off by default; set forget-keys=on (for a namespace that is in use, first read docs/operate/upgrade.md)")
+                                "the cleanup is off by default; " + SharedPhrases.CLEANUP_IS_OFF
+                                        + " (for a namespace that is in use, first read docs/operate/upgrade.md)")
                         .build();
     }
 

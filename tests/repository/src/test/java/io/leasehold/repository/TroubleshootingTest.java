@@ -14,7 +14,7 @@ class TroubleshootingTest {
 
     /** A placeholder, or a joint at which one class adds its words to those of another. */
     private static final String JOINT =
-            "<[^>]+>|: found |; required |(?<= and )(?=is given up)|(?=; if it was granted)";
+            "<[^>]+>|: found |(?<=not usable)|; required |(?<= and )(?=is given up)|(?=; if it was granted)";
 
     /** All string literals. Those that a {@code +} joins directly count as one. */
     private static final String LITERALS =

@@ -2,6 +2,7 @@ package io.leasehold.spring.boot;
 
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.spi.Causes;
 import io.leasehold.spring.LeaseSetupException;
 import java.sql.SQLException;
@@ -82,7 +83,8 @@ record PoolChoices(List<Object> layers, ProviderSettings store, String settingsN
     }
 
     private static boolean lacksTable(Throwable cause) {
-        return (cause instanceof UnsafeBackendException unsafe && unsafe.found().startsWith("not usable"))
+        return (cause instanceof UnsafeBackendException unsafe
+                        && unsafe.found().startsWith(SharedPhrases.UNUSABLE_TABLE))
                 || (cause instanceof SQLException sql
                         && "3D000".equals(sql.getSQLState())
                         && sql.getErrorCode() == NO_DATABASE_SELECTED);

@@ -5,6 +5,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.jdbc.JdbcLeases;
 import io.leasehold.spi.Causes;
 import io.leasehold.spi.WriteLeaseProviderFactory;
@@ -252,7 +253,7 @@ record StoreChoice(
     }
 
     private static LeaseSetupException unusable(Throwable refusal) {
-        String cure = Pattern.compile("add the artifact (leasehold-[\\w-]+)")
+        String cure = Pattern.compile(Pattern.quote(SharedPhrases.MISSING_ARTIFACT) + "(leasehold-[\\w-]+)")
                 .matcher(String.valueOf(refusal.getMessage()))
                 .results()
                 .findFirst()
