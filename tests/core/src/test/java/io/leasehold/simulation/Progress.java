@@ -174,7 +174,7 @@ final class Progress {
         double remaining = VirtualTime.seconds(lease.remaining());
         window = Math.min(
                 window, application.spec.atMostFor().map(VirtualTime::seconds).orElse(window));
-        if (isCalm && remaining < window - scenario.expiry() / 50 - delay()) {
+        if (isCalm && remaining < window - scenario.expiry() / 10 - delay()) {
             world.fail(Check.SHORT_WINDOW, "%.2f s of %.2f s remain", remaining, window);
         }
         if (isCalm && now() < grantedAt + 0.8 * scenario.minimumHold - delay() && reservedAt < grantedAt) {
@@ -353,7 +353,7 @@ final class Progress {
 
     /** They count from when a caller is the first of its process. */
     private int mostOvertakes() {
-        int inARow = scenario.notifies == Scenario.Notifies.NOBODY && scenario.threads > 1 ? scenario.localTurns : 1;
+        int inARow = scenario.threads > 1 ? scenario.localTurns : 1;
         return inARow * (4 * scenario.clients + 20);
     }
 

@@ -185,7 +185,12 @@ final class Server {
                 .orElse(micros());
         Row next = new Row(record, ++versions, epoch(), written, beside);
         replace(key, Optional.of(next));
-        notifyWatchers(next);
+        if (world.scenario.notifies == Scenario.Notifies.EVERYBODY && isLocalTurn(before, record)) {
+            world.count("late notifications of local turns");
+            world.time.after(0.01, () -> notifyWatchers(next)); // as on PostgreSQL, where later ones can overtake it
+        } else {
+            notifyWatchers(next);
+        }
         return Optional.of(new Version(Long.toString(next.version()), beside.isEmpty() ? "" : UNSEEN));
     }
 
@@ -307,6 +312,12 @@ final class Server {
 
     int watches() {
         return watchers.size();
+    }
+
+    private static boolean isLocalTurn(LeaseRecord before, LeaseRecord after) {
+        return !after.claim().isZero()
+                && after.generation() > before.generation()
+                && before.placeOf(after.leaseId().orElseThrow()).isEmpty();
     }
 
     private void notifyWatchers(Row written) {

@@ -106,6 +106,7 @@ class SimulationTest {
                         "waits for a connection",
                         "crashes that keep the epoch",
                         "releases that took a caller along",
+                        "late notifications of local turns",
                         "joins beside the record");
         assertThat(counts.keySet())
                 .filteredOn(what -> what.startsWith("faults"))
