@@ -385,8 +385,8 @@ public interface LeaseClient extends AutoCloseable {
 
         /**
          * How many turns in a row the callers of this client may take at a busy key while other clients wait; 1 if not set, which keeps the order. It
-         * only applies to stores without {@link Capability#PUSH_WATCH}, where a key that goes to another client is idle until that client's next poll.
-         * No further turn begins once the client has had the key for two poll intervals.
+         * saves the notification, read or poll by which another client learns of its turn, and callers of other clients wait longer in return. No further
+         * turn begins once the client has had the key for 80 ms; without {@link Capability#PUSH_WATCH}, for two poll intervals if that is longer.
          *
          * @param turns at least 1. A waiter of another client is overtaken up to so many times as often
          * @throws IllegalArgumentException if it is below 1

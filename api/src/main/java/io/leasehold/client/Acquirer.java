@@ -47,7 +47,7 @@ final class Acquirer {
     private static final int ATTEMPTS = 16;
 
     /** A turn may have used up this part of its ttl before the application gets it. */
-    private static final int SOON_PART_OF_TTL = 50;
+    private static final int SOON_PART_OF_TTL = 10;
 
     private final ProviderConnection provider;
     private final ClientThreads threads;

@@ -1,6 +1,7 @@
 package io.leasehold.client;
 
 import io.leasehold.Capability;
+import io.leasehold.Durations;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderTraits;
@@ -25,6 +26,9 @@ import java.util.function.Function;
 final class Piggyback {
 
     /** Longer local turns gain little, and other clients would wait as many times longer. */
+    private static final Duration MAX_LOCAL_TIME = Duration.ofMillis(80);
+
+    /** Where waiters poll rarely, local turns may last for so many polls instead. */
     private static final int MAX_POLLS_OVERTAKEN = 2;
 
     /** After so long, the release may be far away, and the next caller asks by itself. */
@@ -129,13 +133,17 @@ final class Piggyback {
         return true;
     }
 
-    /** Where waiters poll, a key that goes to another client is idle until its next poll. So the application may allow a few local turns first. */
+    /** The turn of another client costs a notification, a read or a poll. So the application may allow a few local turns first. */
     private boolean mayOvertake(LocalTurns turns) {
-        ProviderTraits traits = provider.traits();
         return turns.count() < maxLocalTurns
-                && !traits.capabilities().contains(Capability.PUSH_WATCH)
-                && clock.nanoTime() - turns.sinceNanos()
-                        < MAX_POLLS_OVERTAKEN * traits.pollInterval().toNanos();
+                && clock.nanoTime() - turns.sinceNanos() < maxLocalTime().toNanos();
+    }
+
+    private Duration maxLocalTime() {
+        ProviderTraits traits = provider.traits();
+        return traits.capabilities().contains(Capability.PUSH_WATCH)
+                ? MAX_LOCAL_TIME
+                : Durations.max(MAX_LOCAL_TIME, traits.pollInterval().multipliedBy(MAX_POLLS_OVERTAKEN));
     }
 
     /** What the store would show of the lease, without its waiters. */

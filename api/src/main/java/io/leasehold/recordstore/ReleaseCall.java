@@ -17,7 +17,7 @@ import java.util.Optional;
 final class ReleaseCall extends CasLoop<ReleaseResult> {
 
     /** A waiter that has joined within this part of its ttl has shown that it is alive, as a new holder does. */
-    private static final int RECENT_PART_OF_TTL = 100;
+    private static final int RECENT_PART_OF_TTL = 20;
 
     private final ReleaseRequest request;
     private final Optional<Joiner> joiner;

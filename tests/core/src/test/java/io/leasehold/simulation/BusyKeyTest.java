@@ -80,6 +80,28 @@ class BusyKeyTest {
         assertThat(cost.roundTrips()).isLessThan(requests + 0.1);
     }
 
+    /** A round of the queue takes 170 ms. */
+    @ParameterizedTest
+    @CsvSource({"MAILBOX, 1", "EVERYBODY, 1", "MAILBOX_WITH_HINTS, 2"})
+    void r9_5_aTurnAfterLongerHoldsNeedsNoConfirmation(Notifies notifies, int roundTrips) {
+        assertThat(takeTurns(notifies, 8, 0.02).roundTrips()).isLessThan(roundTrips + 0.2);
+    }
+
+    /** A twentieth of the ttl is 750 ms. */
+    @ParameterizedTest
+    @CsvSource({"0.7, PT15S", "0.8, PT3.75S"})
+    void r9_2_onlyARecentWaiterGetsAWholeTtl(double hold, Duration claim) {
+        scenario.notifies = Notifies.MAILBOX;
+        assertThat(streak(hold, Builds.TODAY).handedOn().claim()).isEqualTo(claim);
+    }
+
+    @Test
+    void localTurnsSaveTheReadAfterAHint() {
+        scenario.localTurns = 16;
+        assertThat(takeTurns(Notifies.MAILBOX_WITH_HINTS, 8, 0.002).roundTrips())
+                .isLessThan(1.3);
+    }
+
     @Test
     void localTurnsKeepAKeyInUseOnAStoreThatPolls() {
         assertThat(takeTurns(Notifies.NOBODY, 8, 0.002).roundTrips()).isGreaterThan(8);
@@ -116,8 +138,16 @@ class BusyKeyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"NOBODY, 1, 0.001, 1", "NOBODY, 5, 0.001, 5", "NOBODY, 100, 0.05, 4", "MAILBOX, 5, 0.001, 1"})
-    void r9_5_localTurnsEndAtTheirNumberOrAfterTwoPolls(Notifies notifies, int localTurns, double hold, int expected) {
+    @CsvSource({
+        "NOBODY, 1, 0.001, 1",
+        "NOBODY, 5, 0.001, 5",
+        "NOBODY, 100, 0.05, 4",
+        "MAILBOX, 1, 0.001, 1",
+        "MAILBOX, 5, 0.001, 5",
+        "EVERYBODY, 5, 0.001, 5",
+        "MAILBOX, 100, 0.02, 3"
+    })
+    void r9_5_localTurnsEndAtTheirNumberOrTheirTime(Notifies notifies, int localTurns, double hold, int expected) {
         scenario.notifies = notifies;
         scenario.pollInterval = 0.1;
         scenario.localTurns = localTurns;

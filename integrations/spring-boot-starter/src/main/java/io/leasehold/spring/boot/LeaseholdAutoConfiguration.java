@@ -98,6 +98,7 @@ public class LeaseholdAutoConfiguration {
                 .require(properties.require().toArray(Capability[]::new))
                 .retention(properties.retention())
                 .shareHeartbeatsFrom(limits.shareHeartbeatsFrom())
+                .localTurns(limits.localTurns())
                 .keepLeasesAtShutdown()
                 .connectInBackground(FIRST_CONNECTION);
         if (properties.holder() != null) {

@@ -15,6 +15,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param gatePrunePrefixes how the keys begin whose rows are deleted from the gate once the store has forgotten them, such as order/. A star stands for all keys
  * @param gatePruneInterval the longest time between two prunings of an instance
  * @param shareHeartbeatsFrom from how many leases on one request extends them all
+ * @param localTurns how many turns in a row the callers of this instance may take at a busy key while other instances wait
  * @param movingTo the URI of the new store, while the leases move there
  * @param movingToSettings the provider's settings for the new store; leasehold.settings applies only to the old one
  * @param movingToSslBundle the name of the SSL bundle for the new store
@@ -30,6 +31,7 @@ record LeaseholdLimits(
         @DefaultValue List<String> gatePrunePrefixes,
         @DefaultValue("1h") Duration gatePruneInterval,
         @DefaultValue("8") int shareHeartbeatsFrom,
+        @DefaultValue("1") int localTurns,
         @Nullable String movingTo,
         @DefaultValue Map<String, String> movingToSettings,
         @Nullable String movingToSslBundle,

@@ -85,6 +85,17 @@ class StarterTest {
     }
 
     @Test
+    void localTurnsReachTheClient() {
+        application
+                .withPropertyValues(uri, "leasehold.local-turns=16")
+                .run(context -> assertThat(context).hasNotFailed());
+        application
+                .withPropertyValues(uri, "leasehold.local-turns=0")
+                .run(context ->
+                        assertThat(context).getFailure().rootCause().hasMessage("localTurns is 0; the minimum is 1"));
+    }
+
+    @Test
     void aKeyCanHaveSettingsOfItsOwn() {
         application
                 .withPropertyValues(uri, "leasehold.leases.nightly-report.ttl=10m", "leasehold.holder=ann")
