@@ -76,7 +76,7 @@ final class NotificationFilter implements Changes {
             protocol.expiry.saw(stored);
             return interest == Interest.CHANGES;
         }
-        if (record.leaseId().filter(protocol.attempts::issued).isEmpty()) {
+        if (record.leaseId().filter(protocol.attempts::issued).isEmpty() && !isOutdated(record)) {
             protocol.records.learn(record, stored.version());
             protocol.expiry.saw(stored);
         }
@@ -88,6 +88,15 @@ final class NotificationFilter implements Changes {
         return interest == Interest.CHANGES
                 ? !isHeartbeat(before.get(), record)
                 : concernsWaiters(before.get(), record);
+    }
+
+    /** A notification can arrive after that of a later grant. Remembering it would cost the next write a refusal. A deletion has the generation 0. */
+    private boolean isOutdated(LeaseRecord record) {
+        return record.generation() > 0
+                && protocol.records
+                        .recall(key)
+                        .filter(known -> known.record().generation() > record.generation())
+                        .isPresent();
     }
 
     private static boolean isHeartbeat(LeaseRecord before, LeaseRecord after) {

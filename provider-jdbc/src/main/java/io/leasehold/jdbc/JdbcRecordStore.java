@@ -214,6 +214,12 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         return notifications.isPresent() ? notifications.get().watch(key, changes) : Watch.NONE;
     }
 
+    /** All clients share one channel. The name only marks a grant whose waiter must be notified at once. */
+    @Override
+    public String mailbox() {
+        return notifications.isPresent() ? "0" : "";
+    }
+
     @Override
     public void close() {
         notifications.ifPresent(Notifications::close);

@@ -120,12 +120,21 @@ final class RowWriter {
         }
         boolean hasWaiters = !record.queue().isEmpty() || !record.claim().isZero();
         if (hasWaiters
+                && !isLocalTurn(write)
                 && isNotified(record)
                 && options.canCreate()
                 && !write.expected().equals(Version.ABSENT)) {
             return updateAndNotify(connection, sql, values, row, write.expected());
         }
         return isApplied(connection, sql, values) ? appliedWithoutHurry(row) : Written.REFUSED;
+    }
+
+    /** A release that grants the key to a caller of its own client names no mailbox. That caller learns of it from the answer, and the others can wait. */
+    private static boolean isLocalTurn(Write write) {
+        LeaseRecord record = write.record();
+        return !record.claim().isZero()
+                && record.mailbox().isEmpty()
+                && !write.expected().keepsAge(record);
     }
 
     private Written updateAndNotify(

@@ -254,6 +254,39 @@ class PostgresTest {
     }
 
     @Test
+    void onlyTheTurnOfAnotherClientIsNotifiedAtOnce() throws Exception {
+        LeaseScheduler never = new ManualClock().newScheduler("never");
+        try (Connection listener = DriverManager.getConnection(server.url());
+                Statement statement = listener.createStatement()) {
+            statement.execute("listen turns");
+            try (JdbcRecordStore store = JdbcLeases.using(new Pool())
+                    .table("turns")
+                    .connect(ProviderContext.of(LeaseClock.system(), never))) {
+                grantTurn(store, "local", "");
+                grantTurn(store, "other", store.mailbox());
+                assertThat(hear(listener, 1)).singleElement().asString().startsWith("other 1/");
+            }
+            assertThat(hear(listener, 1)).singleElement().asString().startsWith("local 1/");
+        }
+    }
+
+    private static void grantTurn(JdbcRecordStore store, String key, String mailbox) throws Exception {
+        LeaseRecord turn = LeaseRecord.neverUsed(key).toBuilder()
+                .term(1)
+                .grantedTerm(1)
+                .generation(1)
+                .leaseId(LeaseId.random())
+                .holder(HolderId.of("next"))
+                .ttl(LONG)
+                .claim(LONG)
+                .mailbox(mailbox)
+                .build();
+        assertThat(store.compareAndSet(key, NewKeysTest.insert(store, key), turn, LONG)
+                        .version())
+                .isPresent();
+    }
+
+    @Test
     void r1_2_aWriteForWaitersThatFailsBeforeItsCommitHasSurelyChangedNothing() throws Exception {
         String uri = server.url().replace("user=leases", "user=reader") + "&table=rights";
         SqlFixture.run(server.url(), "create role reader login");
