@@ -7,6 +7,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,6 +21,9 @@ final class ConnectionStack<C> implements Links<C> {
 
     /** A heartbeat has a second try if its connection is dead, and on a slow server no time for a ping or a login. */
     private static final Duration MAX_IDLE_FOR_HEARTBEATS = Duration.ofMinutes(3);
+
+    /** A new connection costs a login, and on PostgreSQL ten plans of each statement. So spare ones stay for the next burst. */
+    private static final Duration MAX_IDLE_OF_SPARES = Duration.ofMinutes(1);
 
     /** A ping gets this part of its request's time, which leaves the rest for a login. */
     private static final int PART_FOR_PING = 3;
@@ -39,6 +44,12 @@ final class ConnectionStack<C> implements Links<C> {
     /** A connection that has shown no life since then is not used again. */
     private long doubtNanos;
 
+    /** When any connection last showed life. */
+    private long lastAliveNanos;
+
+    /** Filled outside the runner's monitor. */
+    private final Queue<Link<C>> missedPing = new ConcurrentLinkedQueue<>();
+
     private boolean isShutDown;
 
     private ConnectionStack(
@@ -51,6 +62,7 @@ final class ConnectionStack<C> implements Links<C> {
         this.keepsOneOfPool = keepsOneOfPool;
         this.clock = clock;
         this.doubtNanos = clock.nanoTime() - 1;
+        this.lastAliveNanos = doubtNanos;
     }
 
     static <C> Links<C> own(ConnectionDriver<C> driver, int maxConnections, LeaseClock clock) {
@@ -67,9 +79,15 @@ final class ConnectionStack<C> implements Links<C> {
         Link<C> newest = idle.peekFirst();
         boolean isReady = newest != null
                 && newest.wasAliveAfter(doubtNanos)
-                && !isIdleFor(newest, kind == Kind.CALL ? RequestRunner.MAX_IDLE : MAX_IDLE_FOR_HEARTBEATS)
+                && !isIdleFor(
+                        newest, kind == Kind.CALL || isSpare(newest) ? RequestRunner.MAX_IDLE : MAX_IDLE_FOR_HEARTBEATS)
                 && (kind != Kind.SECOND_TRY || newest.wasAliveAfter(unansweredSinceNanos));
         return isReady ? idle.removeFirst() : null;
+    }
+
+    /** A gateway may have dropped it while a newer connection was in use, so a heartbeat pings it as a call does. */
+    private boolean isSpare(Link<C> link) {
+        return !isBorrowed() && lastAliveNanos - link.aliveNanos > 0;
     }
 
     private boolean isIdleFor(Link<C> link, Duration time) {
@@ -81,7 +99,7 @@ final class ConnectionStack<C> implements Links<C> {
         Link<C> newest = idle.peekFirst();
         if (newest != null && kind != Kind.SECOND_TRY && newest.wasAliveAfter(doubtNanos)) {
             idle.removeFirst();
-            return time -> answers(newest, time.dividedBy(PART_FOR_PING)) ? newest.client : replace(newest);
+            return time -> pingOrReplace(newest, time.dividedBy(PART_FOR_PING));
         }
         if (newest != null && (connections == maxConnections || isBorrowed())) {
             Link<C> oldest = idle.removeLast();
@@ -92,6 +110,14 @@ final class ConnectionStack<C> implements Links<C> {
         }
         connections++;
         return time -> driver.open();
+    }
+
+    private C pingOrReplace(Link<C> link, Duration timeout) throws Exception {
+        if (answers(link, timeout)) {
+            return link.client;
+        }
+        missedPing.add(link);
+        return replace(link);
     }
 
     private boolean answers(Link<C> link, Duration timeout) {
@@ -114,10 +140,14 @@ final class ConnectionStack<C> implements Links<C> {
 
     @Override
     public void endOpening(@Nullable C connection) {
+        for (Link<C> dead = missedPing.poll(); dead != null; dead = missedPing.poll()) {
+            doubt(dead, dead.aliveNanos); // those that were idle for even longer are not worth a ping each
+        }
         if (connection == null) {
             connections--;
         } else {
-            idle.addFirst(new Link<>(connection, clock.nanoTime()));
+            lastAliveNanos = clock.nanoTime();
+            idle.addFirst(new Link<>(connection, lastAliveNanos));
         }
     }
 
@@ -136,7 +166,8 @@ final class ConnectionStack<C> implements Links<C> {
     @Override
     public void giveBack(Link<C> link, Outcome outcome) {
         if (outcome == Outcome.ANSWERED) {
-            link.aliveNanos = clock.nanoTime();
+            lastAliveNanos = clock.nanoTime();
+            link.aliveNanos = lastAliveNanos;
         } else if (outcome == Outcome.FAILED) {
             doubt(link, clock.nanoTime() - 1);
         }
@@ -169,7 +200,7 @@ final class ConnectionStack<C> implements Links<C> {
         } else if (keepsOneOfPool != null) {
             return idle.size() > 1 || !oldest.wasAliveAfter(doubtNanos) || !keepsOneOfPool.getAsBoolean();
         }
-        return idle.size() > 1 && (!oldest.wasAliveAfter(doubtNanos) || isIdleFor(oldest, RequestRunner.MAX_IDLE));
+        return idle.size() > 1 && (!oldest.wasAliveAfter(doubtNanos) || isIdleFor(oldest, MAX_IDLE_OF_SPARES));
     }
 
     @Override

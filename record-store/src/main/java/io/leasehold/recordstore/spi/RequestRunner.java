@@ -167,7 +167,7 @@ public final class RequestRunner<C> implements AutoCloseable {
     }
 
     /**
-     * Runs each request over a connection of its own, and keeps idle ones for {@link #MAX_IDLE}. The newest one stays for good. Opens nothing yet.
+     * Runs each request over a connection of its own, and keeps idle ones for a minute. The newest one stays for good. Opens nothing yet.
      *
      * @throws IllegalArgumentException if {@code maxConnections} is below 3
      */

@@ -500,6 +500,40 @@ class RequestRunnerTest {
     }
 
     @Test
+    void aBurstWithinAMinuteNeedsNoLogin() throws Exception {
+        overConnections(8);
+        burst(3);
+        skip(Duration.ofSeconds(45));
+        assertThat(runner.<List<Integer>>send(
+                        LONG, (first, time) -> runner.send(LONG, (second, left) -> List.of(first, second, call()))))
+                .containsExactlyInAnyOrder(1, 2, 3);
+        assertThat(opened).hasValue(3);
+    }
+
+    @Test
+    void spareConnectionsThatHaveDiedCostOnePing() throws Exception {
+        overConnections(8);
+        burst(3);
+        skip(Duration.ofSeconds(20));
+        answersPings = false;
+        assertThat(runner.<List<Integer>>send(LONG, (first, time) -> List.of(first, call())))
+                .containsExactly(4, 5);
+        assertThat(pinged).hasSize(1);
+        await().until(() -> open.equals(Set.of(4, 5)));
+    }
+
+    @Test
+    void aHeartbeatBesideACallTakesNoSpareConnectionThatHasDied() throws Exception {
+        overConnections(8);
+        burst(3);
+        skip(Duration.ofSeconds(20));
+        assertThat(heartbeat("key")).isLessThan(4);
+        answersPings = false;
+        assertThat(runner.<Integer>send(LONG, (living, time) -> heartbeat("key")))
+                .isEqualTo(4);
+    }
+
+    @Test
     void onlyOneIdleConnectionStaysAndACallPingsIt() throws Exception {
         overConnections(8);
         burst(3);
