@@ -27,20 +27,6 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 /** Group 13: what a client refuses. */
 interface BadInputRules {
 
-    /** Names of keys that are legal, and that an encoding, a file system or a query language could confuse with one another. */
-    static List<String> hostileNames() {
-        String paths = "a a/ /a a// a/b a\\b . .. ../a ./a a/.. a/. ~ a.json a.lock a.tmp ";
-        String cases = "A Case case CASE stra\u00dfe strasse STRASSE \u0130 i \u0131 I ";
-        String patterns = "a* a? [a] {a} {a}b a} { a:b a;b a,b a|b a&b $a ${a} ";
-        String codes = "%2F %2f a%2Fb % %00 a+b ' \" ';-- <a> # = @ - -- _ CON nul ";
-        String unicode = "e \u00e4 \u00e9 e\u0301 \ud83d\ude00 \ud83d\ude01 \u200b a\u200bb \ufeffa \u202ea \uff0f";
-        String longest = "x".repeat(LeaseSpec.MAX_KEY_BYTES - 64); // the key's prefix needs the rest
-        return Stream.concat(
-                        Stream.of((paths + cases + patterns + codes + unicode).split(" ", -1)),
-                        Stream.of("a b", " ", "  ", longest + "1", longest + "2", "x".repeat(255), "x".repeat(256)))
-                .toList();
-    }
-
     /** A key that is null, empty, too long, or has lone surrogates or control characters is refused before any request. */
     @LeaseRule(id = "13.1")
     @OnLockServices
@@ -81,7 +67,7 @@ interface BadInputRules {
     @Lane.Busy
     default void r13_1_hostileKeysNeverCollide(Kit kit, KitClient client) {
         List<LeaseGuard> guards = new ArrayList<>();
-        for (String name : hostileNames()) {
+        for (String name : HostileNames.all()) {
             String key = kit.key(name);
             String story = "two keys collide: '" + key + "' was never acquired, but the answer is not a grant";
             LeaseGuard guard = assertInstanceOf(Granted.class, client.tryAcquire(key, kit.longTtl()), story)
@@ -218,7 +204,7 @@ interface BadInputRules {
             client.release(client.grant(sound));
             client.provider().admin().ifPresent(admin -> {
                 List<String> unreadable = new ArrayList<>();
-                assertThat(Kit.unchecked(() -> admin.list(key, kit.timeout(), error -> unreadable.add(error.key()))))
+                assertThat(Unchecked.call(() -> admin.list(key, kit.timeout(), error -> unreadable.add(error.key()))))
                         .as("the readable records, beside one that is damaged (%s)", damage)
                         .extracting(LeaseRecord::key)
                         .containsExactly(sound);

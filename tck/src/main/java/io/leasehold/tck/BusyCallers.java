@@ -70,7 +70,7 @@ final class BusyCallers implements AutoCloseable {
     public void close() {
         isClosed = true;
         for (Thread thread : threads) {
-            Kit.unchecked(() -> {
+            Unchecked.call(() -> {
                 thread.join();
                 return thread;
             });

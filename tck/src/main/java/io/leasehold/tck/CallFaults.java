@@ -26,11 +26,11 @@ final class CallFaults {
     private CallFaults() {}
 
     /** Sends all probes at once to a server that is paused, or else cut off. */
-    static void silence(Kit kit, Optional<Wire> wire, List<Probe.Source> sources) {
+    static void silence(RuleContext context, Optional<Wire> wire, List<Probe.Source> sources) {
         List<Run<?>> runs = sources.stream()
-                .<Run<?>>map(source -> prepare(kit, source, "to a silent server"))
+                .<Run<?>>map(source -> prepare(context, source, "to a silent server"))
                 .toList();
-        Runnable resume = pause(kit, wire);
+        Runnable resume = pause(context, wire);
         try {
             runs.forEach(run -> run.start(SHORT_TIMEOUT));
             runs.forEach(Run::requireEnd);
@@ -40,10 +40,10 @@ final class CallFaults {
         runs.forEach(Run::requireTruth);
     }
 
-    private static Runnable pause(Kit kit, Optional<Wire> wire) {
+    private static Runnable pause(RuleContext context, Optional<Wire> wire) {
         try {
-            kit.fixture().pauseBackend();
-            return kit.fixture()::resumeBackend;
+            context.fixture().pauseBackend();
+            return context.fixture()::resumeBackend;
         } catch (Untested e) {
             FaultProxy proxy = wire.orElseThrow(() -> e).proxy();
             proxy.cut();
@@ -52,34 +52,34 @@ final class CallFaults {
     }
 
     /** Withholds each answer of a call in turn, until the call has ended. */
-    static void withholdAnswers(Kit kit, Wire wire, Probe.Source source) {
+    static void withholdAnswers(RuleContext context, Wire wire, Probe.Source source) {
         wire.forEachRoundTrip(nth -> meet(
                 wire,
-                prepare(kit, source, "whose answer no. " + nth + " did not come"),
+                prepare(context, source, "whose answer no. " + nth + " did not come"),
                 wire.proxy().hold(Direction.TO_CLIENT, wire.answer(nth)),
                 SHORT_TIMEOUT));
     }
 
     /** Breaks the connection at each answer of a call in turn. */
-    static void dropAnswers(Kit kit, Wire wire, Probe.Source source) {
+    static void dropAnswers(RuleContext context, Wire wire, Probe.Source source) {
         wire.forEachRoundTrip(nth -> meet(
                 wire,
-                prepare(kit, source, "whose connection broke at answer no. " + nth),
+                prepare(context, source, "whose connection broke at answer no. " + nth),
                 wire.proxy().drop(Direction.TO_CLIENT, wire.answer(nth)),
                 LONG_TIMEOUT));
     }
 
     /** Ends the connection without an error in place of each answer, as a load balancer does. Drivers take that for a stale connection, and repeat. */
-    static void closeAtAnswers(Kit kit, Wire wire, Probe.Source source) {
+    static void closeAtAnswers(RuleContext context, Wire wire, Probe.Source source) {
         wire.forEachRoundTrip(nth -> {
-            Run<?> run = prepare(kit, source, "whose connection was closed before answer no. " + nth);
-            return holdAnswer(wire, nth, run, () -> wire.proxy().closeOpenConnections());
+            Run<?> run = prepare(context, source, "whose connection was closed before answer no. " + nth);
+            return holdAnswer(wire, nth, run, () -> context.closeOpenConnections(wire.proxy()));
         });
     }
 
     /** Breaks the connection at the first request, and lets no new one be made. */
-    static void outage(Kit kit, Wire wire, Probe.Source source) {
-        Run<?> run = prepare(kit, source, "to a server that cannot be reached");
+    static void outage(RuleContext context, Wire wire, Probe.Source source) {
+        Run<?> run = prepare(context, source, "to a server that cannot be reached");
         try {
             wire.proxy().refuseConnections();
             boolean unused = meet(wire, run, wire.proxy().drop(Direction.TO_SERVER, any -> true), SHORT_TIMEOUT);
@@ -93,18 +93,18 @@ final class CallFaults {
         run.requireEnd();
         wire.proxy().heal();
         run.requireTruth();
-        return Wire.meets(message, run.ending);
+        return wire.meets(message, run.ending);
     }
 
     /** Interrupts a call before it begins and, if there is a proxy, while it waits for each of its answers. */
-    static void interrupt(Kit kit, Optional<Wire> offered, Probe.Source source) {
-        Run<?> early = prepare(kit, source, "on an interrupted thread");
+    static void interrupt(RuleContext context, Optional<Wire> offered, Probe.Source source) {
+        Run<?> early = prepare(context, source, "on an interrupted thread");
         early.interrupt();
         early.start(LONG_TIMEOUT);
         early.requireEnd();
         early.requireTruth();
         offered.ifPresent(wire -> wire.forEachRoundTrip(nth -> {
-            Run<?> run = prepare(kit, source, "that was interrupted before answer no. " + nth);
+            Run<?> run = prepare(context, source, "that was interrupted before answer no. " + nth);
             return holdAnswer(wire, nth, run, () -> {
                 run.interrupt();
                 // no interrupt ends a read from a plain socket, so the call may wait for its answer
@@ -116,7 +116,7 @@ final class CallFaults {
     private static boolean holdAnswer(Wire wire, int nth, Run<?> run, Runnable meanwhile) {
         ChosenMessage answer = wire.proxy().hold(Direction.TO_CLIENT, wire.answer(nth));
         run.start(LONG_TIMEOUT);
-        boolean isMet = Wire.meets(answer, run.ending);
+        boolean isMet = wire.meets(answer, run.ending);
         if (isMet) {
             meanwhile.run();
         }
@@ -126,14 +126,14 @@ final class CallFaults {
         return isMet;
     }
 
-    private static Run<?> prepare(Kit kit, Probe.Source source, String fault) {
-        Probe<?> probe = recovered(kit, source.next());
+    private static Run<?> prepare(RuleContext context, Probe.Source source, String fault) {
+        Probe<?> probe = recovered(context, source.next());
         return new Run<>(probe, "a call of " + source.method() + " " + fault);
     }
 
     /** Repeats a call until the client has got over the last fault. */
-    static <T> T recovered(Kit kit, Callable<T> call) {
-        Deadline deadline = new Deadline(kit.parts().backgroundTimeout().multipliedBy(2), LeaseClock.system());
+    static <T> T recovered(RuleContext context, Callable<T> call) {
+        Deadline deadline = new Deadline(context.backgroundTimeout().multipliedBy(2), LeaseClock.system());
         while (true) {
             try {
                 return call.call();

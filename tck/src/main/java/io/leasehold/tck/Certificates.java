@@ -35,7 +35,7 @@ public final class Certificates {
      */
     public static Certificates in(Path directory) {
         Certificates made = new Certificates(directory);
-        Kit.unchecked(() -> Files.createDirectories(directory));
+        Unchecked.call(() -> Files.createDirectories(directory));
         made.generate("ca", "-ext", "bc:c");
         made.write("ca", false);
         return made;
@@ -78,9 +78,9 @@ public final class Certificates {
         command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
         command.addAll(List.of(arguments));
         command.addAll(List.of("-keystore", store.toString(), "-storepass", PASSWORD, "-storetype", "PKCS12"));
-        Process process = Kit.unchecked(new ProcessBuilder(command).redirectErrorStream(true)::start);
-        byte[] output = Kit.unchecked(process.getInputStream()::readAllBytes);
-        if (Kit.unchecked(process::waitFor) != 0) {
+        Process process = Unchecked.call(new ProcessBuilder(command).redirectErrorStream(true)::start);
+        byte[] output = Unchecked.call(process.getInputStream()::readAllBytes);
+        if (Unchecked.call(process::waitFor) != 0) {
             throw new IllegalStateException(
                     String.join(" ", command) + ": " + new String(output, StandardCharsets.UTF_8));
         }

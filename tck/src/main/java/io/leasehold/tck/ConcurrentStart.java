@@ -35,7 +35,7 @@ final class ConcurrentStart {
                     return task.call();
                 })
                 .toList();
-        return Kit.unchecked(() -> THREADS.invokeAll(started, TIMEOUT_SECONDS, TimeUnit.SECONDS)).stream()
+        return Unchecked.call(() -> THREADS.invokeAll(started, TIMEOUT_SECONDS, TimeUnit.SECONDS)).stream()
                 .map(ConcurrentStart::result)
                 .toList();
     }
@@ -47,7 +47,7 @@ final class ConcurrentStart {
     /** As {@link #run}, for tasks that may take minutes. Only an interrupt ends the wait. */
     static void runToTheEnd(List<Runnable> tasks) {
         List<Callable<Object>> calls = tasks.stream().map(Executors::callable).toList();
-        Kit.unchecked(() -> THREADS.invokeAll(calls)).forEach(ConcurrentStart::result);
+        Unchecked.call(() -> THREADS.invokeAll(calls)).forEach(ConcurrentStart::result);
     }
 
     /** Runs a task that may block. The JVM's common pool can have a single thread. */

@@ -110,7 +110,7 @@ interface CoreRules {
     private static void requireDocumentedOutcome(KitClient client, String key, Callable<?> call) {
         LeaseRecord before = client.inspect(key);
         try {
-            assertNotNull(Kit.<Object>unchecked(call::call), "an answer of '" + key + "'");
+            assertNotNull(Unchecked.<Object>call(call::call), "an answer of '" + key + "'");
         } catch (LeaseUnavailableException e) {
             String story = "'unavailable' (%s) must mean that nothing changed".formatted(e.getMessage());
             assertEquals(before, client.inspect(key), story);

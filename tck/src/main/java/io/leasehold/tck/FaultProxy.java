@@ -93,7 +93,7 @@ public final class FaultProxy implements AutoCloseable {
 
     /** Opens a proxy for a protocol whose messages are told apart, so that {@link #hold} and {@link #drop} get whole ones. */
     public static FaultProxy to(InetSocketAddress server, Framing framing) {
-        FaultProxy proxy = Kit.unchecked(() -> new FaultProxy(server, framing));
+        FaultProxy proxy = Unchecked.call(() -> new FaultProxy(server, framing));
         proxy.acceptor.start();
         return proxy;
     }

@@ -220,7 +220,7 @@ interface FeatureRules {
     default void r17_5_aCallerThatJoinsWithAReleaseIsNext(Kit kit, String key) throws InterruptedException {
         ProviderCalls client = new ProviderCalls(kit, "client");
         if (!client.provider().canReleaseAndJoin()) {
-            throw new Kit.NotDeclared("releaseAndJoin");
+            throw new NotDeclared("releaseAndJoin");
         }
         LeaseGuard old = client.grant(key);
         WriteLeaseProvider.Join join = client.joinAfter(old);
@@ -242,7 +242,7 @@ interface FeatureRules {
     @LeaseRule(id = "17.6", level = OPTIONAL)
     default void r17_6_aRevokedLeaseIsLost(Kit kit, String key, KitClient operator, KitClient holder)
             throws InterruptedException {
-        LeaseAdmin admin = operator.bare().admin().orElseThrow(() -> new Kit.NotDeclared("admin"));
+        LeaseAdmin admin = operator.bare().admin().orElseThrow(() -> new NotDeclared("admin"));
         LeaseGuard guard = holder.grant(holder.request(key, 0).withTtl(kit.longTtl()));
         Duty.REVOCATION.require(
                 admin.revoke(key, new RevokeOrder("tck", "a test", Urgency.AFTER_TTL), kit.timeout())

@@ -227,7 +227,7 @@ public abstract class FencingGateTck {
     void r3_6_keysAreIndependent() throws Exception {
         Probe probe = new Probe(open());
         String longest = "k".repeat(LeaseSpec.MAX_KEY_BYTES - 1);
-        List<String> keys = new ArrayList<>(BadInputRules.hostileNames());
+        List<String> keys = new ArrayList<>(HostileNames.all());
         keys.addAll(List.of(longest + "1", longest + "2"));
         long generation = 100;
         for (String key : keys) {

@@ -276,7 +276,7 @@ interface FencingRules {
             LeaseGuard kept;
             try (LeaseClient leases = user.newEngine()) {
                 for (int use = 0; use <= life; use++) {
-                    try (Lease lease = Kit.unchecked(
+                    try (Lease lease = Unchecked.call(
                                     () -> leases.tryAcquire(user.spec(key).shortLived()))
                             .orElseThrow()) {
                         assertThat(lease.token().generation())
@@ -285,7 +285,7 @@ interface FencingRules {
                         last = lease.token().generation();
                     }
                 }
-                Kit.unchecked(() -> leases.tryAcquire(user.spec(taken).shortLived()))
+                Unchecked.call(() -> leases.tryAcquire(user.spec(taken).shortLived()))
                         .orElseThrow()
                         .close();
                 kept = other.grant(taken);
@@ -335,7 +335,7 @@ interface FencingRules {
         KitClient current = kit.client("current").inTerm(7);
         List<String> states = new ArrayList<>(List.of("released", "expired", "live"));
         deposed.provider().admin().ifPresent(admin -> {
-            Kit.unchecked(() -> admin.publishTerm(kit.key("free"), 7, kit.timeout()));
+            Unchecked.call(() -> admin.publishTerm(kit.key("free"), 7, kit.timeout()));
             states.add("free");
         });
         current.release(current.grant(kit.key("released")));

@@ -27,19 +27,19 @@ final class IdleKeys {
     private static final Duration TTL = Duration.ofSeconds(15);
     private static final Instant SOME_DAY = Instant.parse("2026-01-01T00:00:00Z");
 
-    private final Kit kit;
+    private final RuleContext context;
     private final KitStore writer;
     private final KitStore asker;
     private final LeaseId attempt = LeaseId.random();
 
     /** Ends the test if the store does not grant idle keys. */
-    IdleKeys(Kit kit, String key) {
-        this.kit = kit;
-        this.asker = kit.store();
+    IdleKeys(RuleContext context, String key) {
+        this.context = context;
+        this.asker = context.store();
         if (!asker.canGrantIfIdle(key)) {
-            throw new Kit.NotDeclared("RecordStore.grantIfIdle");
+            throw new NotDeclared("RecordStore.grantIfIdle");
         }
-        this.writer = kit.store();
+        this.writer = context.store();
     }
 
     void requireThatOnlyIdleKeysAreGranted(String key) {
@@ -90,7 +90,7 @@ final class IdleKeys {
     void requireThatALateRequestIsRefused(String key) throws InterruptedException, ExecutionException {
         FaultProxy proxy;
         try {
-            proxy = kit.fixture().proxy();
+            proxy = context.fixture().proxy();
         } catch (Untested expected) {
             return;
         }
@@ -124,8 +124,8 @@ final class IdleKeys {
     /** The store may refuse a key that was released a moment ago. */
     private void requireGrantOfIdleKey(String key) {
         long next = writeReleased(key).record().generation() + 1;
-        boolean isGranted = KitTime.real().passUntil(kit.parts().backgroundTimeout(), () -> {
-            kit.pass(Duration.ofMillis(5));
+        boolean isGranted = KitTime.real().passUntil(context.backgroundTimeout(), () -> {
+            context.pass(Duration.ofMillis(5));
             Written answer = asker.grantIfIdle(grant(key, 2), Version.ABSENT);
             answer.version().ifPresent(version -> requireWritten(answer, grant(key, next)));
             return answer.version().isPresent();

@@ -17,8 +17,6 @@ import io.leasehold.history.FlightRecorder;
 import io.leasehold.history.HistoryChecker;
 import io.leasehold.history.HistoryRecorder;
 import io.leasehold.spi.WriteLeaseProvider;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
@@ -44,13 +41,13 @@ import org.opentest4j.TestAbortedException;
  * What the test of a rule works with: clients and stores on one back end, time, and keys that belong to this test only. After the test
  * it checks what every test must leave behind: a history that keeps the promises, and no thread and no timer.
  */
-final class Kit implements AutoCloseable {
+final class Kit implements RuleContext, AutoCloseable {
 
     /** How many runs of one test overlap at the most. */
     private static final int PARALLEL_RUNS = 3;
 
     private final long began = LeaseClock.system().nanoTime();
-    private final OpenResources before = OpenResources.now(KitTime.real());
+    private final OpenResources before = OpenResources.now();
     private final LeaseProviderFixture fixture;
     private final Parts parts;
 
@@ -108,15 +105,6 @@ final class Kit implements AutoCloseable {
         /** A gate that has seen nothing. */
         FencingGate gate() {
             return FencingGate.inMemory();
-        }
-    }
-
-    /** The test does not concern a provider that does not declare the capability, or has no store. */
-    static final class NotDeclared extends TestAbortedException {
-        private static final long serialVersionUID = 1L;
-
-        NotDeclared(String what) {
-            super("not declared: " + what);
         }
     }
 
@@ -195,12 +183,18 @@ final class Kit implements AutoCloseable {
         return !stores.isEmpty();
     }
 
-    LeaseProviderFixture fixture() {
+    @Override
+    public LeaseProviderFixture fixture() {
         return fixture;
     }
 
     Parts parts() {
         return parts;
+    }
+
+    @Override
+    public Duration backgroundTimeout() {
+        return parts.backgroundTimeout();
     }
 
     KitTime time() {
@@ -212,7 +206,8 @@ final class Kit implements AutoCloseable {
      *
      * @throws IllegalStateException if a client was opened before
      */
-    void useRealTime() {
+    @Override
+    public void useRealTime() {
         if (!clients.isEmpty()) {
             throw new IllegalStateException("the time of a test cannot change after a client was opened");
         }
@@ -223,7 +218,8 @@ final class Kit implements AutoCloseable {
         }
     }
 
-    void pass(Duration duration) {
+    @Override
+    public void pass(Duration duration) {
         time.pass(duration);
     }
 
@@ -271,6 +267,16 @@ final class Kit implements AutoCloseable {
         }
     }
 
+    @Override
+    public void closeOpenConnections(FaultProxy proxy) {
+        proxy.closeOpenConnections();
+    }
+
+    @Override
+    public boolean hasArrived(ChosenMessage message) {
+        return message.arrived.getCount() == 0;
+    }
+
     Duration ttl() {
         return fixture.ttl();
     }
@@ -304,13 +310,14 @@ final class Kit implements AutoCloseable {
         return traits().wakeUpBound().at(ttl());
     }
 
-    /** A key that no other test, run or application uses. */
-    String key(String name) {
+    @Override
+    public String key(String name) {
         return prefix + name;
     }
 
     /** The source of all random choices of a test. The report names its seed, and {@code -Dleasehold.tck.seed} repeats it. */
-    Random random() {
+    @Override
+    public Random random() {
         randomUsed = true;
         return random;
     }
@@ -345,7 +352,8 @@ final class Kit implements AutoCloseable {
         }
     }
 
-    boolean declares(Capability capability) {
+    @Override
+    public boolean declares(Capability capability) {
         return traits().capabilities().contains(capability);
     }
 
@@ -388,8 +396,8 @@ final class Kit implements AutoCloseable {
         return IntStream.range(0, count).mapToObj(i -> client(name + "-" + i)).toList();
     }
 
-    /** Opens the provider's store as another process would. Ends the test if the provider has no store. */
-    KitStore store() {
+    @Override
+    public KitStore store() {
         KitStore store = new KitStore(fixture, time.clock());
         stores.add(store);
         return store;
@@ -473,19 +481,6 @@ final class Kit implements AutoCloseable {
         List<String> left = before.threadsLeft(parts.backgroundTimeout(), fixture.sharedThreads());
         if (!left.isEmpty()) {
             throw new Violation("12.1", "threads are left after everything was closed: " + left);
-        }
-    }
-
-    /** Runs a call that throws checked exceptions. An interrupt is a failure of the test. */
-    static <T> T unchecked(Callable<T> call) {
-        try {
-            return call.call();
-        } catch (RuntimeException e) {
-            throw e;
-        } catch (IOException e) { // its message names the file or the program
-            throw new UncheckedIOException(e);
-        } catch (Exception e) {
-            throw new AssertionError("the call was interrupted", e);
         }
     }
 

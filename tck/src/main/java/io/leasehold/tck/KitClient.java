@@ -178,7 +178,7 @@ final class KitClient implements AutoCloseable {
     AcquireResult acquire(AcquireRequest request) {
         kit.record(direct, new Entry.AcquireCalled(request.key(), request.leaseId(), request.term()));
         long called = kit.nanoTime();
-        AcquireResult result = Kit.unchecked(() -> provider.acquire(request, kit.timeout()));
+        AcquireResult result = Unchecked.call(() -> provider.acquire(request, kit.timeout()));
         if (result instanceof AcquireResult.Granted granted) {
             kit.record(direct, new Entry.Granted(granted.guard().fence(), called));
         }
@@ -245,7 +245,7 @@ final class KitClient implements AutoCloseable {
 
     HeartbeatResult heartbeat(LeaseGuard guard) {
         long called = kit.nanoTime();
-        HeartbeatResult result = Kit.unchecked(() -> provider.heartbeat(new Heartbeat(guard, term), kit.timeout()));
+        HeartbeatResult result = Unchecked.call(() -> provider.heartbeat(new Heartbeat(guard, term), kit.timeout()));
         if (result instanceof HeartbeatResult.StillHeld held) {
             kit.record(direct, new Entry.Extended(held.guard().fence(), called, called));
         }
@@ -281,7 +281,7 @@ final class KitClient implements AutoCloseable {
 
     ReleaseResult release(String key, LeaseId leaseId) {
         long called = kit.nanoTime();
-        ReleaseResult result = Kit.unchecked(() -> provider.release(new ReleaseRequest(key, leaseId), kit.timeout()));
+        ReleaseResult result = Unchecked.call(() -> provider.release(new ReleaseRequest(key, leaseId), kit.timeout()));
         if (result instanceof ReleaseResult.Released) {
             kit.record(direct, new Entry.ReleaseAnswered(key, leaseId, called, Kind.OK, "released"));
         }
@@ -298,7 +298,7 @@ final class KitClient implements AutoCloseable {
 
     /** Reads the record. It has generation 0 if the key was never used. */
     LeaseRecord inspect(String key) {
-        return Kit.unchecked(() -> provider.inspect(key, kit.timeout())).orElseGet(() -> LeaseRecord.neverUsed(key));
+        return Unchecked.call(() -> provider.inspect(key, kit.timeout())).orElseGet(() -> LeaseRecord.neverUsed(key));
     }
 
     /** What an attempt names as the generation that it has seen. A lock service has no use for it. */
@@ -322,7 +322,7 @@ final class KitClient implements AutoCloseable {
     /** Deletes the records of all keys with the prefix that are not in use, as an operator does. */
     void forget(String prefix) {
         LeaseAdmin admin = provider.admin().orElseThrow();
-        LeaseAdmin.Forgotten forgotten = Kit.unchecked(() -> admin.forget(prefix, Duration.ZERO, kit.timeout()));
+        LeaseAdmin.Forgotten forgotten = Unchecked.call(() -> admin.forget(prefix, Duration.ZERO, kit.timeout()));
         if (!forgotten.retryAfter().isZero()) { // another client of the same server is deleting, too
             kit.pass(forgotten.retryAfter());
             forget(prefix);
@@ -346,7 +346,7 @@ final class KitClient implements AutoCloseable {
     }
 
     Optional<Lease> tryLease(LeaseSpec spec) {
-        return Kit.unchecked(() -> leases.tryAcquire(spec));
+        return Unchecked.call(() -> leases.tryAcquire(spec));
     }
 
     /** Lets the production client wait for the key, longer than any test takes. */
@@ -368,7 +368,7 @@ final class KitClient implements AutoCloseable {
 
     /** Releases a lease of a production client. Unlike {@link Lease#close()}, this fails if the back end does not answer. */
     static void release(Lease lease) {
-        Kit.unchecked(() -> {
+        Unchecked.call(() -> {
             lease.release();
             return lease;
         });

@@ -51,7 +51,7 @@ final class KitStore implements AutoCloseable {
         try {
             ProviderContext context = ProviderContext.of(clock, timers);
             store = answer("opening the store", () -> fixture.store(context))
-                    .orElseThrow(() -> new Kit.NotDeclared("a record store"));
+                    .orElseThrow(() -> new NotDeclared("a record store"));
         } catch (RuntimeException | Error e) {
             timers.close();
             throw e;

@@ -1,13 +1,10 @@
 package io.leasehold.tck;
 
-import io.leasehold.tck.LeaseRule.Side;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import java.lang.reflect.Method;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.MethodOrdererContext;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -24,10 +21,6 @@ enum Lane {
     WAITING(Integer.MAX_VALUE),
     /** All other tests. */
     ALONE(1);
-
-    /** Fixtures that share one proxy say so by letting rule 10.8 run alone. They need not name these rules too. */
-    private static final Set<String> DISTURB_THE_PROXY =
-            Set.of("S18", "S19", "S20", "S21", "1.5", "8.5", "9.6", "10.16");
 
     private final int width;
 
@@ -55,26 +48,6 @@ enum Lane {
     @Retention(RetentionPolicy.RUNTIME)
     @interface Early {}
 
-    static Lane of(Method test, ParallelLeaseProviderTck tck) {
-        LeaseRule rule = test.getAnnotation(LeaseRule.class);
-        boolean isAddedBySubclass = !test.getDeclaringClass().isAssignableFrom(LeaseProviderTck.class);
-        if (rule == null || isAddedBySubclass) {
-            return ALONE;
-        }
-        boolean isAlone = test.isAnnotationPresent(WholeJvm.class)
-                || (test.isAnnotationPresent(WholeServer.class)
-                        && tck.dedicatedFixtures().isEmpty())
-                || tck.mustRunAlone(rule.id())
-                || (DISTURB_THE_PROXY.contains(rule.id()) && tck.mustRunAlone("10.8"));
-        if (rule.side() == Side.STORE) {
-            return isAlone ? STORE_ALONE : STORE;
-        }
-        if (isAlone) {
-            return ALONE;
-        }
-        return test.isAnnotationPresent(Busy.class) ? BUSY : WAITING;
-    }
-
     /** How many of its tests may run at once. */
     int width() {
         return width;
@@ -86,7 +59,7 @@ enum Lane {
     static final class Order implements MethodOrderer {
         @Override
         public void orderMethods(MethodOrdererContext context) {
-            new TckExtension.StoreFirst().orderMethods(context);
+            new StoreFirst().orderMethods(context);
         }
 
         @Override

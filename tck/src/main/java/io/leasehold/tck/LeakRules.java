@@ -33,9 +33,10 @@ interface LeakRules {
                 KitTime.real()
                         .passUntil(
                                 Duration.ofSeconds(10),
-                                () -> OpenResources.now(kit.time()).isWithin(before, comeAndGo)),
+                                () -> OpenResources.now(kit.time()::pendingTimers)
+                                        .isWithin(before, comeAndGo)),
                 () -> "left open after %s: %s, before it was %s"
-                        .formatted(story, OpenResources.now(kit.time()), before));
+                        .formatted(story, OpenResources.now(kit.time()::pendingTimers), before));
     }
 
     /** Opens everything that a client can have open, and closes the client. */
@@ -57,7 +58,7 @@ interface LeakRules {
     @OnLockServices
     default void r12_1_closeLeavesNothingOpen(Kit kit) {
         useEverything(kit, "first");
-        OpenResources before = OpenResources.now(kit.time());
+        OpenResources before = OpenResources.now(kit.time()::pendingTimers);
         for (int i = 0; i < 10; i++) {
             assertEquals(0, useEverything(kit, "again-" + i).provider().openWatches(), "watches after close");
         }
@@ -83,7 +84,7 @@ interface LeakRules {
     @Lane.WholeJvm
     default void r12_2_cyclesDoNotGrow(Kit kit, KitClient client, KitClient other) {
         int cycles = kit.times(2_000, 400);
-        OpenResources early = OpenResources.now(kit.time());
+        OpenResources early = OpenResources.now(kit.time()::pendingTimers);
         int watches = 0;
         for (int i = 1; i <= cycles; i++) {
             String key = kit.key("cycle-" + i % 7);
@@ -97,7 +98,7 @@ interface LeakRules {
             KitClient.release(granted.get(0));
             if (i == cycles / 4) {
                 kit.pass(kit.ttl());
-                early = OpenResources.now(kit.time());
+                early = OpenResources.now(kit.time()::pendingTimers);
                 watches = other.provider().openWatches();
             }
         }
@@ -120,7 +121,7 @@ interface LeakRules {
         client.provider().cut(Fault.REFUSE);
         int seconds = kit.times(40, 16);
         kit.pass(Duration.ofSeconds(seconds / 2));
-        OpenResources early = OpenResources.now(kit.time());
+        OpenResources early = OpenResources.now(kit.time()::pendingTimers);
         OperatingSystemMXBean process = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         long requests = client.requests(Verb.values());
         long cpu = process.getProcessCpuTime();
@@ -151,7 +152,7 @@ interface LeakRules {
                 .findFirst()
                 .orElseThrow(() ->
                         new Untested("the provider declares every capability, so that none can be demanded in vain"));
-        OpenResources before = OpenResources.now(kit.time());
+        OpenResources before = OpenResources.now(kit.time()::pendingTimers);
         for (int i = 0; i < 20; i++) {
             CapabilityRules.requireRefusal(client, missing);
         }
@@ -182,7 +183,7 @@ interface LeakRules {
         LeaseClient leases = client.newEngine();
         List<Lease> held = IntStream.range(0, 3)
                 .mapToObj(i -> client.spec(kit.key("stuck-" + i)))
-                .map(spec -> Kit.unchecked(() -> leases.tryAcquire(spec)).orElseThrow())
+                .map(spec -> Unchecked.call(() -> leases.tryAcquire(spec)).orElseThrow())
                 .toList();
         CountDownLatch stuck = new CountDownLatch(1);
         client.provider().before(Verb.RELEASE, () -> {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>The tests run one at a time. {@link ParallelLeaseProviderTck} runs them in parallel, which takes a fraction of the time.
  */
 @ExtendWith(TckExtension.class)
-@TestMethodOrder(TckExtension.StoreFirst.class)
+@TestMethodOrder(StoreFirst.class)
 @Tag("tck")
 public abstract class LeaseProviderTck
         implements StoreRules,

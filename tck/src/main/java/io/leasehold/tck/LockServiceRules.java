@@ -77,7 +77,7 @@ interface LockServiceRules {
         KitClient client = clients(kit, 1).get(0);
         String cause =
                 "Does the server ignore case, cut long names, or read the key as a path or a pattern? Then encode the key";
-        List<LeaseGuard> locks = BadInputRules.hostileNames().stream()
+        List<LeaseGuard> locks = HostileNames.all().stream()
                 .map(kit::key)
                 .map(key -> assertInstanceOf(
                                 Granted.class,
@@ -351,7 +351,7 @@ interface LockServiceRules {
                 ConcurrentStart.start(() -> Ending.of(() -> caller.provider().acquire(request, kit.timeout())));
         Ending<AcquireResult> unused = ConcurrentStart.await(call);
         wire.proxy().heal();
-        return Wire.meets(answer, call);
+        return wire.meets(answer, call);
     }
 
     /** Locks and frees a new key, which also makes the driver connect. */
@@ -386,7 +386,7 @@ interface LockServiceRules {
 
     private static void requireLockService(Kit kit) {
         if (!kit.isLockService()) {
-            throw new Kit.NotDeclared("a lock service");
+            throw new NotDeclared("a lock service");
         }
     }
 

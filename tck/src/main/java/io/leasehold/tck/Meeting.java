@@ -39,7 +39,7 @@ abstract class Meeting {
                 <A, B> Both<A, B> of(Callable<A> call, Callable<B> rival) {
                     ChosenMessage answer = wire.proxy().hold(Direction.TO_CLIENT, wire.answer(nth));
                     Future<Ending<A>> first = ConcurrentStart.start(() -> Ending.of(call));
-                    isMet.set(Wire.meets(answer, first));
+                    isMet.set(wire.meets(answer, first));
                     if (!isMet.get()) {
                         wire.proxy().heal();
                     }
@@ -54,12 +54,12 @@ abstract class Meeting {
     }
 
     /** Plays a scenario many times, without a proxy. Every other time, the rival begins at a random moment of the call. */
-    static void raced(Kit kit, Consumer<Meeting> scenario) {
+    static void raced(RuleContext context, Consumer<Meeting> scenario) {
         LeaseClock clock = LeaseClock.system();
         AtomicLong nanosOfCall = new AtomicLong();
         Deadline enough = new Deadline(TIME_FOR_RACES, clock);
         for (int race = 0; race < MIN_RACES || (race < MAX_RACES && !enough.isOver()); race++) {
-            long lag = race % 2 == 0 ? 0 : kit.random().nextLong(nanosOfCall.get() + 1);
+            long lag = race % 2 == 0 ? 0 : context.random().nextLong(nanosOfCall.get() + 1);
             scenario.accept(new Meeting() {
                 @Override
                 <A, B> Both<A, B> of(Callable<A> call, Callable<B> rival) {

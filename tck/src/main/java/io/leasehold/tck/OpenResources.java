@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -38,14 +39,19 @@ record OpenResources(Set<Thread> threads, int files, int timers) {
             "junit-jupiter-timeout-",
             "Timer-junit");
 
-    static OpenResources now(KitTime time) {
+    /** Takes a sample in real time, where no timers are counted. */
+    static OpenResources now() {
+        return now(() -> 0);
+    }
+
+    static OpenResources now(IntSupplier pendingTimers) {
         Set<Thread> threads = allThreads()
                 .filter(thread -> !runsTests(thread))
                 .filter(thread -> !thread.getClass().getName().equals(CARRIER))
                 .filter(thread -> NOT_OURS.stream().noneMatch(thread.getName()::startsWith))
                 .collect(Collectors.toSet());
         String[] files = DESCRIPTORS.toFile().list();
-        return new OpenResources(threads, files == null ? 0 : files.length, time.pendingTimers());
+        return new OpenResources(threads, files == null ? 0 : files.length, pendingTimers.getAsInt());
     }
 
     /** Asks for no stack traces, because the JVM stops all threads for them. */
@@ -77,7 +83,7 @@ record OpenResources(Set<Thread> threads, int files, int timers) {
     }
 
     private List<String> threadsLeft(List<String> shared) {
-        return now(KitTime.real()).threads().stream()
+        return now().threads().stream()
                 .filter(thread -> !threads.contains(thread))
                 .map(Thread::getName)
                 .filter(name -> shared.stream().noneMatch(name::startsWith))

@@ -50,7 +50,7 @@ final class OtherProcess implements AutoCloseable {
                 main.getName()));
         command.addAll(List.of(arguments));
         ProcessBuilder jvm = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
-        return new OtherProcess(Kit.unchecked(jvm::start));
+        return new OtherProcess(Unchecked.call(jvm::start));
     }
 
     /** Starts the production client; {@link #main} lists its orders. */
@@ -65,7 +65,7 @@ final class OtherProcess implements AutoCloseable {
 
     /** Waits for the next answer. */
     String answer() {
-        String line = Kit.unchecked(answers::readLine);
+        String line = Unchecked.call(answers::readLine);
         if (line == null || line.startsWith("error")) {
             throw new AssertionError("the other JVM ended or failed; its errors are above. It answers: " + line);
         }
@@ -83,16 +83,16 @@ final class OtherProcess implements AutoCloseable {
     }
 
     void pause() {
-        ServerProcess.pause(process.toHandle());
+        ProcessSignals.pause(process.toHandle());
     }
 
     void resume() {
-        ServerProcess.resume(process.toHandle());
+        ProcessSignals.resume(process.toHandle());
     }
 
     /** Ends the JVM by SIGKILL. Returns when it is gone. Repeatable. */
     void kill() {
-        if (!Kit.unchecked(() -> process.destroyForcibly().waitFor(10, TimeUnit.SECONDS))) {
+        if (!Unchecked.call(() -> process.destroyForcibly().waitFor(10, TimeUnit.SECONDS))) {
             throw new IllegalStateException("process " + process.pid() + " still runs 10 s after SIGKILL");
         }
     }

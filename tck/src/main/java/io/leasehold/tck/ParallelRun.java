@@ -19,6 +19,10 @@ final class ParallelRun {
     /** JUnit's configuration parameter. */
     static final String ENABLED = "junit.jupiter.execution.parallel.enabled";
 
+    /** Fixtures that share one proxy say so by letting rule 10.8 run alone. They need not name these rules too. */
+    private static final Set<String> DISTURB_THE_PROXY =
+            Set.of("S18", "S19", "S20", "S21", "1.5", "8.5", "9.6", "10.16");
+
     private final Lanes lanes;
     private final TckReport report;
     private final Set<String> entered = ConcurrentHashMap.newKeySet();
@@ -27,7 +31,7 @@ final class ParallelRun {
 
     /** Tests that have run since the JVM was last without one. */
     private static final class Overlap {
-        private final OpenResources before = OpenResources.now(KitTime.real());
+        private final OpenResources before = OpenResources.now();
         private final List<String> tests = new ArrayList<>();
         private final Set<String> sharedThreads = new HashSet<>();
         private Duration timeout = Duration.ZERO;
@@ -42,7 +46,7 @@ final class ParallelRun {
     /** Blocks until the test may begin, and tells it whether it has company. */
     void begin(ExtensionContext context, ParallelLeaseProviderTck tck) throws InterruptedException {
         Method test = context.getRequiredTestMethod();
-        Lane lane = Lane.of(test, tck);
+        Lane lane = laneOf(test, tck);
         lanes.enter(new Lanes.Ticket(lane, test.isAnnotationPresent(Lane.Early.class), context.getUniqueId()));
         entered.add(context.getUniqueId());
         if (lane.width() > 1) {
@@ -51,6 +55,26 @@ final class ParallelRun {
                     ? tck.dedicatedFixtures().orElseThrow()
                     : tck::newFixture;
         }
+    }
+
+    static Lane laneOf(Method test, ParallelLeaseProviderTck tck) {
+        LeaseRule rule = test.getAnnotation(LeaseRule.class);
+        boolean isAddedBySubclass = !test.getDeclaringClass().isAssignableFrom(LeaseProviderTck.class);
+        if (rule == null || isAddedBySubclass) {
+            return Lane.ALONE;
+        }
+        boolean isAlone = test.isAnnotationPresent(Lane.WholeJvm.class)
+                || (test.isAnnotationPresent(Lane.WholeServer.class)
+                        && tck.dedicatedFixtures().isEmpty())
+                || tck.mustRunAlone(rule.id())
+                || (DISTURB_THE_PROXY.contains(rule.id()) && tck.mustRunAlone("10.8"));
+        if (rule.side() == LeaseRule.Side.STORE) {
+            return isAlone ? Lane.STORE_ALONE : Lane.STORE;
+        }
+        if (isAlone) {
+            return Lane.ALONE;
+        }
+        return test.isAnnotationPresent(Lane.Busy.class) ? Lane.BUSY : Lane.WAITING;
     }
 
     private synchronized void join(String test) {

@@ -36,9 +36,13 @@ record Probe<T>(Call<T> call, BiConsumer<Ending<T>, String> truth) {
 
     /** For a call that nobody competes with. It may end in doubt, but whatever else it says must be so. */
     static <T> Probe<T> writing(
-            Kit kit, Call<T> call, Predicate<T> isSuccess, Predicate<T> isRefusal, Callable<Boolean> isApplied) {
+            RuleContext context,
+            Call<T> call,
+            Predicate<T> isSuccess,
+            Predicate<T> isRefusal,
+            Callable<Boolean> isApplied) {
         return new Probe<>(call, (ending, story) -> {
-            BooleanSupplier shows = () -> CallFaults.recovered(kit, isApplied);
+            BooleanSupplier shows = () -> CallFaults.recovered(context, isApplied);
             if (ending.isAnswer(isSuccess)) {
                 Duty.TRUE_SUCCESS.require(shows.getAsBoolean(), story + " was not applied, but " + ending);
             } else if (ending.isAnswer(isRefusal) || ending.isFailure(LeaseUnavailableException.class)) {

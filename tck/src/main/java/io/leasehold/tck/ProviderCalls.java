@@ -59,7 +59,7 @@ final class ProviderCalls {
     }
 
     LeaseGuard grant(String key) {
-        return assertInstanceOf(Granted.class, Kit.unchecked(() -> tryAcquire(key)), "an acquire of a free key")
+        return assertInstanceOf(Granted.class, Unchecked.call(() -> tryAcquire(key)), "an acquire of a free key")
                 .guard();
     }
 
@@ -68,11 +68,11 @@ final class ProviderCalls {
     }
 
     boolean holds(LeaseGuard guard) {
-        return Kit.unchecked(() -> heartbeat(guard)) instanceof StillHeld;
+        return Unchecked.call(() -> heartbeat(guard)) instanceof StillHeld;
     }
 
     ReleaseResult release(LeaseGuard guard) {
-        return Kit.unchecked(() -> provider.release(releaseOf(guard), kit.timeout()));
+        return Unchecked.call(() -> provider.release(releaseOf(guard), kit.timeout()));
     }
 
     static ReleaseRequest releaseOf(LeaseGuard guard) {

@@ -174,14 +174,14 @@ interface RaceRules {
         CountDownLatch closed = new CountDownLatch(1);
         leaver.provider().before(Verb.ACQUIRE, () -> {
             underWay.countDown();
-            boolean unused = Kit.unchecked(() -> closed.await(1, TimeUnit.MINUTES));
+            boolean unused = Unchecked.call(() -> closed.await(1, TimeUnit.MINUTES));
         });
         ConcurrentStart.run(
                 () -> assertThatThrownBy(
                                 () -> leaver.leases().tryAcquire(leaver.spec(key)),
                                 "an acquire whose client is closed meanwhile")
                         .isInstanceOf(IllegalStateException.class),
-                () -> Kit.unchecked(() -> {
+                () -> Unchecked.call(() -> {
                     underWay.await();
                     CompletableFuture<Void> closing = ConcurrentStart.runAsync(leaver.leases()::close);
                     assertTrue(KitTime.real().passUntil(Duration.ofSeconds(30), leaver.leases()::isClosed));

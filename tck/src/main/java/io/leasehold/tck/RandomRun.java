@@ -376,7 +376,7 @@ final class RandomRun {
             }
             String name = writer.client.holder() + "#" + ++writes;
             try {
-                List<String> read = Kit.unchecked(() -> gate.read(lease.fence(), () -> content));
+                List<String> read = Unchecked.call(() -> gate.read(lease.fence(), () -> content));
                 pending.add(new Write(name, writer, lease, read, kit.nanoTime() + later.toNanos()));
             } catch (StaleTokenException e) {
                 // the gate has logged it; a process whose read is refused does not write
@@ -400,7 +400,7 @@ final class RandomRun {
             note(new Entry.WriteCalled(key, write.name(), write.lease().fence()));
             Kind kind = Kind.OK;
             try {
-                content = Kit.unchecked(() -> gate.write(
+                content = Unchecked.call(() -> gate.write(
                         write.lease().fence(),
                         () -> Stream.concat(write.read().stream(), Stream.of(write.name()))
                                 .toList()));

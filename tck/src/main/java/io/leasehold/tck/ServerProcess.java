@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class ServerProcess implements AutoCloseable {
 
     private static final Duration END = Duration.ofSeconds(10);
-    private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(5);
     private static final int TAIL_LINES = 40;
 
     private final Builder setup;
@@ -102,7 +101,7 @@ public final class ServerProcess implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().putAll(setup.environment);
-        process = Kit.unchecked(builder::start);
+        process = Unchecked.call(builder::start);
         awaitReady();
     }
 
@@ -110,7 +109,7 @@ public final class ServerProcess implements AutoCloseable {
         for (int number = 1; Files.exists(log); number++) {
             Path earlier = log.resolveSibling(setup.name + "." + number + ".log");
             if (!Files.exists(earlier)) {
-                Kit.unchecked(() -> Files.move(log, earlier));
+                Unchecked.call(() -> Files.move(log, earlier));
             }
         }
     }
@@ -149,47 +148,12 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Stops the process and those that it started by SIGSTOP; returns when they stand still. They lose nothing and answer nothing. */
     public void pause() {
-        pause(running().toHandle());
+        ProcessSignals.pause(running().toHandle());
     }
 
     /** Lets a paused process go on, by SIGCONT. */
     public void resume() {
-        resume(running().toHandle());
-    }
-
-    /** Sends SIGSTOP to a process and its children. Where the system tells, returns only when all of them have stopped. */
-    static void pause(ProcessHandle process) {
-        signal(process, "STOP");
-        Path stat = Path.of("/proc", Long.toString(process.pid()), "stat");
-        if (Files.exists(stat) && !KitTime.real().passUntil(SIGNAL_TIMEOUT, () -> isStopped(stat))) {
-            throw new IllegalStateException(
-                    "process " + process.pid() + " still runs " + Durations.text(SIGNAL_TIMEOUT) + " after SIGSTOP");
-        }
-        process.children().forEach(ServerProcess::pause);
-    }
-
-    /** True also of a process that has ended. The state follows the program's name, which is in parentheses and may contain anything. */
-    private static boolean isStopped(Path stat) {
-        try {
-            String line = Files.readString(stat);
-            return line.substring(line.lastIndexOf(')') + 1).strip().matches("[TZ].*");
-        } catch (IOException e) {
-            return true;
-        }
-    }
-
-    static void resume(ProcessHandle process) {
-        signal(process, "CONT");
-        process.children().forEach(ServerProcess::resume);
-    }
-
-    private static void signal(ProcessHandle process, String signal) {
-        ProcessBuilder kill = new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()));
-        int code = Kit.unchecked(() -> kill.start().waitFor());
-        if (code != 0 && process.isAlive()) { // a server's helpers come and go
-            throw new IllegalStateException(
-                    "SIG%s to process %d failed: kill ended with %d".formatted(signal, process.pid(), code));
-        }
+        ProcessSignals.resume(running().toHandle());
     }
 
     /** Ends the process and those that it started by SIGKILL, paused or not; returns when they are gone. */
@@ -204,7 +168,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private boolean endsInTime() {
-        return Kit.unchecked(() -> running().waitFor(END.toMillis(), TimeUnit.MILLISECONDS));
+        return Unchecked.call(() -> running().waitFor(END.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     /** Ends the process in order, by SIGTERM, and by SIGKILL if it does not end within ten seconds. */
@@ -235,7 +199,7 @@ public final class ServerProcess implements AutoCloseable {
     public void copyData() {
         Path data = setup.data.orElseThrow(() -> new IllegalStateException(setup.name + " has no data directory"));
         deleteCopy();
-        copy = Kit.unchecked(() -> copy(data, Files.createTempDirectory("tck-copy-")));
+        copy = Unchecked.call(() -> copy(data, Files.createTempDirectory("tck-copy-")));
     }
 
     /**
@@ -250,14 +214,14 @@ public final class ServerProcess implements AutoCloseable {
         if (isRunning()) {
             kill();
         }
-        Kit.unchecked(() -> copy(kept, delete(setup.data.orElseThrow())));
+        Unchecked.call(() -> copy(kept, delete(setup.data.orElseThrow())));
         start();
     }
 
     private void deleteCopy() {
         Path old = copy;
         if (old != null) {
-            Kit.unchecked(() -> delete(old));
+            Unchecked.call(() -> delete(old));
             copy = null;
         }
     }

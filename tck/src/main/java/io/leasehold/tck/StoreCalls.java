@@ -30,7 +30,7 @@ final class StoreCalls {
     private static final Duration TIMEOUT = KitStore.TIMEOUT;
     private static final AtomicLong KEYS = new AtomicLong();
 
-    private final Kit kit;
+    private final RuleContext context;
     private final KitStore checked;
     private final RecordStore store;
 
@@ -63,9 +63,9 @@ final class StoreCalls {
     }
 
     /** Opens a store. */
-    StoreCalls(Kit kit) {
-        this.kit = kit;
-        this.checked = kit.store();
+    StoreCalls(RuleContext context) {
+        this.context = context;
+        this.checked = context.store();
         this.store = checked.unchecked();
     }
 
@@ -74,7 +74,7 @@ final class StoreCalls {
     }
 
     String newKey() {
-        return kit.key("call-" + KEYS.incrementAndGet() + "-key");
+        return context.key("call-" + KEYS.incrementAndGet() + "-key");
     }
 
     /** The reads that may never be stale, by name. */
@@ -189,7 +189,7 @@ final class StoreCalls {
     /** The deletions, by name. None unless the provider declares that it deletes. */
     Map<String, Deletion> deletions() {
         Map<String, Deletion> deletions = new LinkedHashMap<>();
-        if (kit.declares(Capability.FORGETS_KEYS)) {
+        if (context.declares(Capability.FORGETS_KEYS)) {
             deletions.put("delete", store::delete);
             if (checked.overrides("deleteAll")) {
                 deletions.put("deleteAll", (key, expected, timeout) -> {
@@ -211,7 +211,7 @@ final class StoreCalls {
         writes().forEach((name, next) -> probes.add(new Probe.Source(name, () -> {
             Prepared write = next.call();
             return Probe.writing(
-                    kit,
+                    context,
                     write.call(),
                     answer -> answer.version().isPresent(),
                     answer -> answer.version().isEmpty(),
@@ -226,7 +226,7 @@ final class StoreCalls {
                             timeout -> deletion.of(key, doomed.version(), timeout),
                             (ending, story) -> Duty.TRUE_SUCCESS.require(
                                     !ending.isAnswer(isDeleted -> isDeleted)
-                                            || CallFaults.recovered(kit, () -> store.read(key, TIMEOUT))
+                                            || CallFaults.recovered(context, () -> store.read(key, TIMEOUT))
                                                     .isEmpty(),
                                     story + " returned true, but the record is still there"));
                 })));
@@ -246,8 +246,7 @@ final class StoreCalls {
     List<Probe.Source> listings(String prefix, int count) {
         KitTime.real()
                 .passUntil(
-                        kit.parts().backgroundTimeout(),
-                        () -> checked.keys(prefix).size() >= count);
+                        context.backgroundTimeout(), () -> checked.keys(prefix).size() >= count);
         long listed = checked.keys(prefix).size(); // rule S9 says whether these are all
         Map<String, Probe.Call<Long>> counts = new LinkedHashMap<>();
         counts.put(

@@ -34,7 +34,7 @@ interface StoreRaceRules {
             Runnable reading = () -> {
                 while (!isOver.get()) {
                     int least = answered.get();
-                    Optional<Stored> found = Kit.unchecked(() -> read.of(key, KitStore.TIMEOUT));
+                    Optional<Stored> found = Unchecked.call(() -> read.of(key, KitStore.TIMEOUT));
                     int shown =
                             found.map(TestRecords::text).map(Integer::parseInt).orElse(0);
                     Duty.FRESH_READ.require(
@@ -64,15 +64,15 @@ interface StoreRaceRules {
         StoreCalls calls = new StoreCalls(kit);
         KitStore other = kit.store();
         calls.writes().forEach((name, next) -> {
-            StoreCalls.Prepared late = Kit.unchecked(next);
+            StoreCalls.Prepared late = Unchecked.call(next);
             Version present = other.write(late.expected(), TestRecords.record(late.key(), "other"));
             Duty.ATOMIC_WRITE.require(
-                    Kit.unchecked(late::send).version().isEmpty()
+                    Unchecked.call(late::send).version().isEmpty()
                             && other.find(late.key()).version().equals(present),
                     name + " was applied over another version than it expects");
-            StoreCalls.Prepared write = Kit.unchecked(next);
+            StoreCalls.Prepared write = Unchecked.call(next);
             Duty.TRUE_SUCCESS.require(
-                    Kit.unchecked(write::send).version().isPresent() == write.isShownBy(other.read(write.key())),
+                    Unchecked.call(write::send).version().isPresent() == write.isShownBy(other.read(write.key())),
                     "the answer of " + name + " does not match the record that another client reads");
         });
     }

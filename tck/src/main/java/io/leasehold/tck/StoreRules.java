@@ -241,7 +241,7 @@ interface StoreRules {
     default void s6_eachKeyGetsItsOwnRecordBack(Kit kit) {
         KitStore store = kit.store();
         List<LeaseRecord> records = new ArrayList<>();
-        BadInputRules.hostileNames().forEach(name -> records.add(full(store, kit.key(name))));
+        HostileNames.all().forEach(name -> records.add(full(store, kit.key(name))));
         LeaseRecord record = full(store, kit.key("largest"));
         int room = RecordCodec.MAX_BYTES - RecordCodec.encode(record).length;
         records.add(record.toBuilder().process("pid 1" + "x".repeat(room)).build());
@@ -301,14 +301,14 @@ interface StoreRules {
         KitStore writer = kit.store();
         KitStore.Notifications told = new KitStore.Notifications();
         if (kit.traits().withdrawn().containsKey(Capability.PUSH_WATCH)) {
-            throw new Kit.NotDeclared("the live server does not notify"); // the store may poll in place of it
+            throw new NotDeclared("the live server does not notify"); // the store may poll in place of it
         }
         try (Watch watch = kit.store().watch(key, told)) {
             if (watch.equals(Watch.NONE)) {
                 assertFalse(
                         kit.declares(Capability.PUSH_WATCH),
                         "the provider declares PUSH_WATCH, but its store does not implement watch");
-                throw new Kit.NotDeclared("the store does not notify");
+                throw new NotDeclared("the store does not notify");
             }
             requireSoon(kit, "the watch tells of the beginning of a watch", () -> told.count.get() > 0);
             Map<Version, Integer> written = new HashMap<>();
@@ -333,7 +333,7 @@ interface StoreRules {
     @LeaseRule(id = "S8", side = STORE)
     default void s8_manyWatchesHoldUpNoRequest(Kit kit) {
         if (kit.traits().withdrawn().containsKey(Capability.PUSH_WATCH)) {
-            throw new Kit.NotDeclared("the live server does not notify");
+            throw new NotDeclared("the live server does not notify");
         }
         KitStore store = kit.store();
         List<KitStore.Notifications> told =
@@ -342,7 +342,7 @@ interface StoreRules {
                 .mapToObj(i -> store.watch(kit.key("watched/" + i), told.get(i)))
                 .toList();
         if (watches.contains(Watch.NONE)) {
-            throw new Kit.NotDeclared("the store does not notify");
+            throw new NotDeclared("the store does not notify");
         }
         requireSoon(
                 kit,
@@ -458,7 +458,7 @@ interface StoreRules {
     @Lane.WholeJvm
     default void s12_aClosedStoreLeavesNothing(Kit kit) {
         useAndClose(kit); // a driver may keep what it shares among all clients of a JVM
-        OpenResources before = OpenResources.now(KitTime.real());
+        OpenResources before = OpenResources.now();
         for (int i = 0; i < 10; i++) {
             useAndClose(kit);
         }
@@ -466,13 +466,10 @@ interface StoreRules {
                 .as("the threads that are left after ten stores were closed")
                 .isEmpty();
         assertTrue(
-                KitTime.real()
-                        .passUntil(
-                                soon(kit),
-                                () -> OpenResources.now(KitTime.real()).files() < before.files() + 10),
+                KitTime.real().passUntil(soon(kit), () -> OpenResources.now().files() < before.files() + 10),
                 () ->
                         "whether sockets and files are closed: %s are open now, and %s were before ten stores were opened and closed"
-                                .formatted(OpenResources.now(KitTime.real()).files(), before.files()));
+                                .formatted(OpenResources.now().files(), before.files()));
     }
 
     private static void useAndClose(Kit kit) {
@@ -518,7 +515,7 @@ interface StoreRules {
     default void s14_aKeyIsCreatedOnlyOnThePresentRecordOfTheCleanup(Kit kit, String key) {
         KitStore store = kit.store();
         if (!store.canCreate(key)) {
-            throw new Kit.NotDeclared("RecordStore.create");
+            throw new NotDeclared("RecordStore.create");
         }
         KitStore other = kit.store();
         Version old = writeCleanupAgain(other);

@@ -19,25 +19,25 @@ final class StoreScenarios {
     private final KitStore rival;
     private final Consumer<Consumer<Meeting>> play;
 
-    private StoreScenarios(Kit kit, Consumer<Consumer<Meeting>> play) {
-        this.calls = new StoreCalls(kit);
-        this.rival = kit.store();
+    private StoreScenarios(RuleContext context, Consumer<Consumer<Meeting>> play) {
+        this.calls = new StoreCalls(context);
+        this.rival = context.store();
         this.play = play;
     }
 
-    static StoreScenarios raced(Kit kit) {
-        return new StoreScenarios(kit, scenario -> Meeting.raced(kit, scenario));
+    static StoreScenarios raced(RuleContext context) {
+        return new StoreScenarios(context, scenario -> Meeting.raced(context, scenario));
     }
 
-    static StoreScenarios forced(Kit kit) {
-        Wire wire = Wire.ofStores(kit);
-        return new StoreScenarios(kit, scenario -> Meeting.forced(wire, scenario));
+    static StoreScenarios forced(RuleContext context) {
+        Wire wire = Wire.ofStores(context);
+        return new StoreScenarios(context, scenario -> Meeting.forced(wire, scenario));
     }
 
     void twoWrites() {
         calls.writes()
                 .forEach((name, next) -> play.accept(meeting -> {
-                    StoreCalls.Prepared write = Kit.unchecked(next);
+                    StoreCalls.Prepared write = Unchecked.call(next);
                     Meeting.Both<Written, Boolean> both =
                             meeting.of(write::send, () -> rival.isApplied(write.expected(), ofRival(write.key())));
                     if (both.rival().isAnswer(isApplied -> isApplied)) {
@@ -53,7 +53,7 @@ final class StoreScenarios {
     void aWriteAndTheNextOne() {
         calls.writes()
                 .forEach((name, next) -> play.accept(meeting -> {
-                    StoreCalls.Prepared write = Kit.unchecked(next);
+                    StoreCalls.Prepared write = Unchecked.call(next);
                     Meeting.Both<Written, Optional<Version>> both = meeting.of(write::send, () -> replace(write));
                     both.rival()
                             .answer()

@@ -5,13 +5,9 @@ import io.leasehold.tck.TckReport.Outcome;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.MethodDescriptor;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.MethodOrdererContext;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -33,20 +29,6 @@ final class TckExtension
                 AfterAllCallback,
                 ParameterResolver,
                 InvocationInterceptor {
-
-    /** Runs the rules for stores before all others, by number; the others keep their order. */
-    static final class StoreFirst implements MethodOrderer {
-        private static final Comparator<MethodDescriptor> BY_NUMBER =
-                Comparator.comparing(method -> method.findAnnotation(LeaseRule.class)
-                        .filter(rule -> rule.side() == Side.STORE)
-                        .map(rule -> Integer.parseInt(rule.id().substring(1)))
-                        .orElse(Integer.MAX_VALUE));
-
-        @Override
-        public void orderMethods(MethodOrdererContext context) {
-            context.getMethodDescriptors().sort(BY_NUMBER);
-        }
-    }
 
     /** Waits for the test's turn. Skips the rules of leases over a store that breaks its rules, because their failures would mislead. */
     @Override
@@ -131,7 +113,7 @@ final class TckExtension
     }
 
     private static void addAborted(ExtensionContext context, Throwable cause) {
-        Outcome outcome = cause instanceof Kit.NotDeclared ? Outcome.NOT_DECLARED : Outcome.UNTESTED;
+        Outcome outcome = cause instanceof NotDeclared ? Outcome.NOT_DECLARED : Outcome.UNTESTED;
         add(context, cause instanceof Kit.NotOffered ? Outcome.NOT_OFFERED : outcome, message(cause));
     }
 

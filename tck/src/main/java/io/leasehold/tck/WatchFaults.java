@@ -16,11 +16,11 @@ final class WatchFaults {
     /** A watch that has just connected may fire more than once. That must not count as word of the next write. */
     private static final Duration SETTLING = Duration.ofMillis(200);
 
-    private final Kit kit;
+    private final RuleContext context;
     private final Map<String, AtomicInteger> counts = new LinkedHashMap<>();
 
-    WatchFaults(Kit kit) {
-        this.kit = kit;
+    WatchFaults(RuleContext context) {
+        this.context = context;
     }
 
     /** Returns the listener for one more watch. */
@@ -39,7 +39,7 @@ final class WatchFaults {
         try {
             proxy.silenceOpenConnections();
             change = writer.get();
-            Object unused = CallFaults.recovered(kit, change);
+            Object unused = CallFaults.recovered(context, change);
             KitTime.real().pass(SETTLING);
             // a watch that polls over new connections has missed nothing
             List<AtomicInteger> unaware =
@@ -52,22 +52,22 @@ final class WatchFaults {
         } finally {
             proxy.heal();
         }
-        if (haveFiredInOutage && !KitTime.real().passUntil(kit.parts().backgroundTimeout(), this::haveAllFired)) {
+        if (haveFiredInOutage && !KitTime.real().passUntil(context.backgroundTimeout(), this::haveAllFired)) {
             // They may have moved to a member of a cluster that is not behind the proxy. Only then they see this write.
             proxy.silenceOpenConnections();
             change = writer.get();
-            Object unused = CallFaults.recovered(kit, change);
+            Object unused = CallFaults.recovered(context, change);
         }
         requireAllFire(Duty.MISSED_WRITES, "after an outage in which it had missed a write");
         requireTold(change, "for a write after its connection was reset");
-        proxy.closeOpenConnections();
+        context.closeOpenConnections(proxy);
         requireTold(change, "for a write after the server had closed its connection");
         requireTold(change, "for the second write after the server had closed its connection");
     }
 
     void requireTold(Callable<?> change, String when) {
         clear();
-        Object unused = CallFaults.recovered(kit, change);
+        Object unused = CallFaults.recovered(context, change);
         requireAllFire(Duty.LASTING_WATCH, when);
     }
 
@@ -82,7 +82,7 @@ final class WatchFaults {
 
     private void requireAllFire(Duty duty, String when) {
         counts.forEach((method, count) -> duty.require(
-                KitTime.real().passUntil(kit.parts().backgroundTimeout(), () -> count.get() > 0),
+                KitTime.real().passUntil(context.backgroundTimeout(), () -> count.get() > 0),
                 method + " did not fire " + when));
     }
 }

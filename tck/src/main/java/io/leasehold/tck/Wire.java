@@ -14,27 +14,29 @@ final class Wire {
     /** More than a transaction needs. A long list has further ones, which are all alike. */
     private static final int MAX_ROUND_TRIPS = 6;
 
+    private final RuleContext context;
     private final FaultProxy proxy;
 
     /** Ends the test if there is no proxy. Must precede the test's clients: they get real time, and some fixtures start their proxy only now. */
-    Wire(Kit kit) {
-        proxy = kit.fixture().proxy();
-        kit.useRealTime();
+    Wire(RuleContext context) {
+        this.context = context;
+        this.proxy = context.fixture().proxy();
+        context.useRealTime();
     }
 
     /** For a rule of stores, which does not concern a provider without one, with or without a proxy. */
-    static Wire ofStores(Kit kit) {
+    static Wire ofStores(RuleContext context) {
         try {
-            return new Wire(kit);
+            return new Wire(context);
         } catch (Untested e) {
-            kit.store().close();
+            context.store().close();
             throw e;
         }
     }
 
-    static Optional<Wire> ifOffered(Kit kit) {
+    static Optional<Wire> ifOffered(RuleContext context) {
         try {
-            return Optional.of(new Wire(kit));
+            return Optional.of(new Wire(context));
         } catch (Untested e) {
             return Optional.empty();
         }
@@ -74,8 +76,8 @@ final class Wire {
     }
 
     /** Waits until the message has come or the call has ended. Returns whether the message came. */
-    static boolean meets(ChosenMessage message, Future<?> call) {
-        KitTime.real().passUntil(KitStore.TIMEOUT, () -> message.arrived.getCount() == 0 || call.isDone());
-        return message.arrived.getCount() == 0;
+    boolean meets(ChosenMessage message, Future<?> call) {
+        KitTime.real().passUntil(KitStore.TIMEOUT, () -> context.hasArrived(message) || call.isDone());
+        return context.hasArrived(message);
     }
 }

@@ -179,7 +179,7 @@ enum BrokenCalls implements Mutant {
                 public List<LeaseId> send(Duration timeout) {
                     return members.stream()
                             .filter(beat ->
-                                    !(Kit.unchecked(() -> correct.heartbeat(beat, timeout)) instanceof StillHeld))
+                                    !(Unchecked.call(() -> correct.heartbeat(beat, timeout)) instanceof StillHeld))
                             .map(beat -> beat.guard().leaseId())
                             .toList();
                 }

@@ -130,7 +130,7 @@ enum BrokenEngine implements Mutant {
                 }
 
                 private void again(Heartbeat beat, Duration timeout) {
-                    HeartbeatResult unused = Kit.unchecked(() -> super.heartbeat(beat, timeout));
+                    HeartbeatResult unused = Unchecked.call(() -> super.heartbeat(beat, timeout));
                 }
             };
         }

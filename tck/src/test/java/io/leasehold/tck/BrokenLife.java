@@ -194,7 +194,7 @@ enum BrokenLife implements Mutant {
         @Override
         public WriteLeaseProvider provider(WriteLeaseProvider correct, ProviderContext context) {
             CountDownLatch never = new CountDownLatch(1);
-            Thread poller = new Thread(() -> Kit.unchecked(() -> {
+            Thread poller = new Thread(() -> Unchecked.call(() -> {
                 return never.await(1, TimeUnit.MINUTES);
             }));
             poller.setName("poller");

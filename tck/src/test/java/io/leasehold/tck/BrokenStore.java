@@ -444,7 +444,7 @@ enum BrokenStore {
     LEAVES_A_THREAD("S12", "the threads that are left after ten stores were closed") {
         @Override
         MemoryStore open(Server server, LeaseClock clock) {
-            Thread poller = new Thread(() -> Kit.unchecked(() -> {
+            Thread poller = new Thread(() -> Unchecked.call(() -> {
                 FOR_EVER.await();
                 return true;
             }));

@@ -26,7 +26,7 @@ class FaultProxyTest {
     private static final int READ_TIMEOUT_MILLIS = 300;
     private static final Duration SOON = Duration.ofSeconds(30);
 
-    private final OpenResources before = OpenResources.now(KitTime.real());
+    private final OpenResources before = OpenResources.now();
     private final AtomicInteger received = new AtomicInteger();
     private ServerSocket server;
     private FaultProxy proxy;

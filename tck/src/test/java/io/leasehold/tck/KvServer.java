@@ -27,7 +27,7 @@ final class KvServer implements AutoCloseable {
     static final int PAGE = 500;
 
     private final ServerSocket listener =
-            Kit.unchecked(() -> new ServerSocket(0, 128, InetAddress.getLoopbackAddress()));
+            Unchecked.call(() -> new ServerSocket(0, 128, InetAddress.getLoopbackAddress()));
     private final Map<String, Row> rows = new TreeMap<>();
     private final Map<Line, String> watchers = new HashMap<>();
     private long writes;

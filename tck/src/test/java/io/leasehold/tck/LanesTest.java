@@ -74,7 +74,7 @@ class LanesTest {
     }
 
     private CompletableFuture<Void> arrive(Lane lane, String test) {
-        return ConcurrentStart.runAsync(() -> Kit.unchecked(() -> {
+        return ConcurrentStart.runAsync(() -> Unchecked.call(() -> {
             lanes.enter(new Lanes.Ticket(lane, false, test));
             return begun.add(test);
         }));

@@ -13,7 +13,7 @@ class OpenResourcesTest {
     @Test
     void threadsThatStartAnotherAsTheyEndAreNoLeak() {
         for (int round = 0; round < 40; round++) {
-            OpenResources before = OpenResources.now(KitTime.real());
+            OpenResources before = OpenResources.now();
             CompletableFuture<Void> ended = new CompletableFuture<>();
             relay(100, ended);
 
@@ -26,7 +26,7 @@ class OpenResourcesTest {
 
     @Test
     void aThreadThatStaysIsALeakUnlessItIsShared() throws InterruptedException {
-        OpenResources before = OpenResources.now(KitTime.real());
+        OpenResources before = OpenResources.now();
         CompletableFuture<Void> mayEnd = new CompletableFuture<>();
         Thread thread = new Thread(mayEnd::join, "driver-1");
         thread.start();

@@ -85,7 +85,7 @@ class ParallelTckTest {
         Broken meeting = new Broken() {
             @Override
             public LeaseProviderFixture fixture() {
-                int unused = Kit.unchecked(() -> all.await(1, TimeUnit.MINUTES));
+                int unused = Unchecked.call(() -> all.await(1, TimeUnit.MINUTES));
                 return Broken.super.fixture();
             }
         };
@@ -144,7 +144,7 @@ class ParallelTckTest {
         Method added = ExtendedTck.class.getDeclaredMethod("addedByTheSubclass");
         assertThat(Stream.of(List.of(added), tests("1.1"), tests("10.2"), tests("12.2"))
                         .flatMap(List::stream))
-                .allMatch(test -> Lane.of(test, tck) == Lane.ALONE);
+                .allMatch(test -> ParallelRun.laneOf(test, tck) == Lane.ALONE);
         assertThat(Trial.of(ExtendedTck.class, Stream.of(added)).messages()).isEmpty();
     }
 

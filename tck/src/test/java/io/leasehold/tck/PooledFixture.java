@@ -43,7 +43,7 @@ final class PooledFixture implements LeaseProviderFixture {
     private final Flaw flaw;
     private final KitTime time = KitTime.real();
     private final MemoryStore.Server records = new MemoryStore.Server();
-    private final ServerSocket echo = Kit.unchecked(() -> new ServerSocket(0, 100, InetAddress.getLoopbackAddress()));
+    private final ServerSocket echo = Unchecked.call(() -> new ServerSocket(0, 100, InetAddress.getLoopbackAddress()));
     private final FaultProxy proxy = FaultProxy.to((InetSocketAddress) echo.getLocalSocketAddress());
 
     PooledFixture(Flaw flaw) {

@@ -34,7 +34,7 @@ class QueueOrderTest {
     @Test
     void aWaiterThatIsAnsweredButGetsNoPlaceIsOvertaken() {
         SecondWaiter withoutPlace = (client, spec, timeout) -> {
-            assertThat(Kit.unchecked(() -> client.tryAcquire(spec))).isEmpty();
+            assertThat(Unchecked.call(() -> client.tryAcquire(spec))).isEmpty();
             return later(client).thenCompose(now -> client.acquireAsync(spec, timeout));
         };
 

@@ -16,7 +16,7 @@ import java.time.Duration;
 final class WiredFixture extends MemoryFixture {
 
     private final Duration healthTimeout;
-    private final ServerSocket server = Kit.unchecked(() -> new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+    private final ServerSocket server = Unchecked.call(() -> new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
     private final FaultProxy proxy = FaultProxy.to((InetSocketAddress) server.getLocalSocketAddress());
 
     WiredFixture(Duration healthTimeout) {
