@@ -3,6 +3,7 @@ package io.leasehold.tck;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.tck.internal.harness.ConcurrentStart;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

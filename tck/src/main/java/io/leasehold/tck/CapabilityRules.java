@@ -8,6 +8,8 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.tck.internal.plan.Lane;
+import io.leasehold.tck.internal.plan.OnLockServices;
 
 /** Group 14: what a provider declares. */
 interface CapabilityRules {

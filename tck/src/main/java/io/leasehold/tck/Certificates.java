@@ -1,5 +1,6 @@
 package io.leasehold.tck;
 
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

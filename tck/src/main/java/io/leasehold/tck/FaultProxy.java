@@ -2,6 +2,9 @@ package io.leasehold.tck;
 
 import io.leasehold.Durations;
 import io.leasehold.spi.DaemonThreads;
+import io.leasehold.tck.internal.harness.Unchecked;
+import io.leasehold.tck.internal.proxy.Arrivals;
+import io.leasehold.tck.internal.proxy.Http2Frames;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -28,6 +28,8 @@ import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
+import io.leasehold.tck.internal.harness.QueuedNotifications;
+import io.leasehold.tck.internal.harness.Unchecked;
 import io.leasehold.testing.FlakyProvider;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;

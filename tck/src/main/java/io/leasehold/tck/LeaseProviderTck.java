@@ -1,5 +1,6 @@
 package io.leasehold.tck;
 
+import io.leasehold.tck.internal.plan.StoreFirst;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;

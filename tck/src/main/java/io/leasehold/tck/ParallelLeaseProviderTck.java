@@ -1,5 +1,7 @@
 package io.leasehold.tck;
 
+import io.leasehold.tck.internal.plan.Lane;
+import io.leasehold.tck.internal.plan.Lanes;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.TestMethodOrder;

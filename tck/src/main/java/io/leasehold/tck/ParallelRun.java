@@ -1,5 +1,8 @@
 package io.leasehold.tck;
 
+import io.leasehold.tck.internal.harness.OpenResources;
+import io.leasehold.tck.internal.plan.Lane;
+import io.leasehold.tck.internal.plan.Lanes;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,6 +10,8 @@ import io.leasehold.Lease;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import io.leasehold.tck.internal.plan.OnLockServices;
+import io.leasehold.tck.internal.plan.ShortRun;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

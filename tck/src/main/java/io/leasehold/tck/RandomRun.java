@@ -23,6 +23,7 @@ import io.leasehold.history.HistorySummary;
 import io.leasehold.history.Kind;
 import io.leasehold.history.LeaseHistory;
 import io.leasehold.history.RecordedGate;
+import io.leasehold.tck.internal.harness.Unchecked;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import java.time.Duration;

@@ -6,6 +6,7 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.Watch;
+import io.leasehold.tck.internal.harness.OtherProcess;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ref.WeakReference;

@@ -1,6 +1,8 @@
 package io.leasehold.tck;
 
 import io.leasehold.Durations;
+import io.leasehold.tck.internal.harness.ProcessSignals;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

@@ -2,6 +2,8 @@ package io.leasehold.tck;
 
 import io.leasehold.tck.LeaseRule.Side;
 import io.leasehold.tck.TckReport.Outcome;
+import io.leasehold.tck.internal.harness.NotDeclared;
+import io.leasehold.tck.internal.plan.OnLockServices;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;

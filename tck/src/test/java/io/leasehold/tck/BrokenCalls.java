@@ -19,6 +19,7 @@ import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult.StillHeld;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -15,6 +15,7 @@ import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

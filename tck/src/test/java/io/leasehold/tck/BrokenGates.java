@@ -7,6 +7,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
+import io.leasehold.tck.internal.harness.ForgettingStore;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;

@@ -5,6 +5,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Written;
+import io.leasehold.tck.internal.harness.Duty;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -14,6 +14,7 @@ import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

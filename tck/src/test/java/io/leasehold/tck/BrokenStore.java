@@ -18,6 +18,7 @@ import io.leasehold.spi.Deadline;
 import io.leasehold.tck.MemoryStore.Row;
 import io.leasehold.tck.MemoryStore.Server;
 import io.leasehold.tck.MemoryStore.Watcher;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;

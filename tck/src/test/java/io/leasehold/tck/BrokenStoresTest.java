@@ -12,6 +12,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.internal.harness.ConcurrentStart;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.tck.FaultProxy.Direction;
+import io.leasehold.tck.internal.harness.OpenResources;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -3,6 +3,7 @@ package io.leasehold.tck;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.spi.DaemonThreads;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.leasehold.tck;
 
+import io.leasehold.tck.internal.plan.Lanes;
+
 /** As {@link BrokenTck}, in parallel however busy the machine is. */
 class ParallelBrokenTck extends ParallelLeaseProviderTck {
 

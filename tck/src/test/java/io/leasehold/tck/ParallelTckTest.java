@@ -6,6 +6,8 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMetho
 import io.leasehold.ProviderContext;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.internal.harness.Unchecked;
+import io.leasehold.tck.internal.plan.Lane;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

@@ -10,6 +10,7 @@ import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;

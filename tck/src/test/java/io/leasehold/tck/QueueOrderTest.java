@@ -12,6 +12,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -4,6 +4,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.internal.harness.Unchecked;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

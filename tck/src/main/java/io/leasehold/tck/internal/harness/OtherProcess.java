@@ -1,0 +1,165 @@
+package io.leasehold.tck.internal.harness;
+
+import io.leasehold.FencingToken;
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A JVM of its own with this one's class path. It gets orders in lines on its standard input, and answers each in one line. It is
+ * killed at the end.
+ */
+public final class OtherProcess implements AutoCloseable {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private final Process process;
+    private final PrintWriter orders;
+    private final BufferedReader answers;
+
+    private OtherProcess(Process process) {
+        this.process = process;
+        this.orders = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
+        this.answers = process.inputReader(StandardCharsets.UTF_8);
+    }
+
+    public static OtherProcess start(Class<?> main, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-XX:SoftRefLRUPolicyMSPerMB=0", // what only caches hold counts as garbage, for Redeployment
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName()));
+        command.addAll(List.of(arguments));
+        ProcessBuilder jvm = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+        return new OtherProcess(Unchecked.call(jvm::start));
+    }
+
+    /** Starts the production client; {@link #main} lists its orders. */
+    public static OtherProcess client(String uri) {
+        return start(OtherProcess.class, uri);
+    }
+
+    /** Gives an order; the answer comes later. */
+    public void tell(String... words) {
+        orders.println(String.join("\t", words));
+    }
+
+    /** Waits for the next answer. */
+    public String answer() {
+        String line = Unchecked.call(answers::readLine);
+        if (line == null || line.startsWith("error")) {
+            throw new AssertionError("the other JVM ended or failed; its errors are above. It answers: " + line);
+        }
+        return line;
+    }
+
+    public String ask(String... words) {
+        tell(words);
+        return answer();
+    }
+
+    /** Lets the other JVM get a lease, and returns its token. */
+    public FencingToken acquire(String key, Duration ttl) {
+        return FencingToken.parse(ask("acquire", key, ttl.toString()));
+    }
+
+    public void pause() {
+        ProcessSignals.pause(process.toHandle());
+    }
+
+    public void resume() {
+        ProcessSignals.resume(process.toHandle());
+    }
+
+    /** Ends the JVM by SIGKILL. Returns when it is gone. Repeatable. */
+    public void kill() {
+        if (!Unchecked.call(() -> process.destroyForcibly().waitFor(10, TimeUnit.SECONDS))) {
+            throw new IllegalStateException("process " + process.pid() + " still runs 10 s after SIGKILL");
+        }
+    }
+
+    @Override
+    public void close() {
+        kill();
+    }
+
+    /**
+     * Runs in the other JVM until its input ends. Each line of the input is an order, whose words are separated by tabs. The answer to a
+     * failed order begins with {@code error}.
+     *
+     * <ul>
+     *   <li>{@code start}: answers {@code started}
+     *   <li>{@code acquire KEY TTL}: waits for the lease; answers its token
+     *   <li>{@code held KEY}: answers {@code true} or {@code false}
+     *   <li>{@code increment KEY TTL FILE COUNT}: increments the number in the file so many times, each time under a lease of its own;
+     *       answers the count
+     * </ul>
+     */
+    public static void main(String[] arguments) throws IOException {
+        BufferedReader orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        Map<String, Lease> leases = new HashMap<>();
+        try (LeaseClient client = LeaseClient.open(arguments[0])) {
+            for (String order = orders.readLine(); order != null; order = orders.readLine()) {
+                System.out.println(answerTo(order.split("\t", -1), client, leases));
+            }
+        }
+    }
+
+    private static String answerTo(String[] order, LeaseClient client, Map<String, Lease> leases) {
+        try {
+            return switch (order[0]) {
+                case "start" -> "started";
+                case "acquire" -> {
+                    LeaseSpec spec = LeaseSpec.of(order[1]).ttl(Duration.parse(order[2]));
+                    Lease lease = client.acquire(spec, TIMEOUT);
+                    leases.put(order[1], lease);
+                    yield lease.token().text();
+                }
+                case "held" ->
+                    Boolean.toString(
+                            Objects.requireNonNull(leases.get(order[1])).isHeld());
+                case "increment" -> {
+                    LeaseSpec spec = LeaseSpec.of(order[1]).ttl(Duration.parse(order[2]));
+                    for (int i = 0; i < Integer.parseInt(order[4]); i++) {
+                        increment(client, spec, Path.of(order[3]));
+                    }
+                    yield order[4];
+                }
+                default -> throw new IllegalArgumentException("unknown order: " + order[0]);
+            };
+        } catch (Exception e) {
+            return "error " + e;
+        }
+    }
+
+    /** Replaces the file in one step, so that a process that should not read it now finds a number, too. */
+    private static void increment(LeaseClient client, LeaseSpec spec, Path file)
+            throws IOException, InterruptedException {
+        try (Lease lease = client.acquire(spec, TIMEOUT)) {
+            int before = Integer.parseInt(Files.readString(file));
+            lease.requireHeld(Duration.ZERO);
+            Path next = Path.of(file + "." + ProcessHandle.current().pid());
+            Files.writeString(next, Integer.toString(before + 1));
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+}

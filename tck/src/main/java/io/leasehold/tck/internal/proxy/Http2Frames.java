@@ -1,0 +1,40 @@
+package io.leasehold.tck.internal.proxy;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/** Requests in HTTP/2 without TLS, as their bodies and all else. A body may come late while other requests of its connection go on. */
+public final class Http2Frames {
+
+    private static final String PREFACE = "PRI * HTTP/2.0";
+    private static final int HEADER_LENGTH = 9;
+    private static final int DATA = 0;
+
+    public final ByteArrayOutputStream bodies = new ByteArrayOutputStream();
+    public final ByteArrayOutputStream others = new ByteArrayOutputStream();
+
+    private Http2Frames() {}
+
+    public static boolean beginsConnection(byte[] message) {
+        return new String(message, 0, Math.min(message.length, PREFACE.length()), StandardCharsets.US_ASCII)
+                .equals(PREFACE);
+    }
+
+    /** Empty unless the message consists of whole frames. */
+    public static Optional<Http2Frames> of(byte[] message) {
+        Http2Frames frames = new Http2Frames();
+        int start = 0;
+        while (start + HEADER_LENGTH <= message.length) {
+            int lengthAndType = ByteBuffer.wrap(message).getInt(start);
+            int length = HEADER_LENGTH + (lengthAndType >>> Byte.SIZE);
+            if (start + length > message.length) {
+                break;
+            }
+            ((byte) lengthAndType == DATA ? frames.bodies : frames.others).write(message, start, length);
+            start += length;
+        }
+        return start == message.length ? Optional.of(frames) : Optional.empty();
+    }
+}
