@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** Group 13: what a client refuses. */
+/** Tests the rules of group 13: what a client refuses. */
 interface BadInputRules {
 
     /** A key that is null, empty, too long, or has lone surrogates or control characters is refused before any request. */
@@ -133,7 +133,7 @@ interface BadInputRules {
         requireError(IllegalArgumentException.class, call, "a value out of bounds", texts);
     }
 
-    /** A ttl that the back end cannot count exactly is rounded up, and the guard tells the result. */
+    /** A ttl that the back end cannot count exactly is rounded up, and the guard reports the result. */
     @LeaseRule(id = "13.2", side = ENGINE)
     default void r13_2_aTtlIsRoundedUpOnly(Kit kit, String key, KitClient client) {
         Duration odd = kit.ttl().plusNanos(1);

@@ -342,7 +342,7 @@ interface CoreRules {
             }
             processes.forEach(process -> process.ask("start"));
             processes.forEach(
-                    process -> process.tell("increment", key, kit.ttl().toString(), file.toString(), "500"));
+                    process -> process.send("increment", key, kit.ttl().toString(), file.toString(), "500"));
             processes.forEach(process -> assertEquals("500", process.answer(), "acknowledged increments of a process"));
             assertEquals("1500", Files.readString(file), "the counter after 3 x 500 acknowledged increments");
         } finally {

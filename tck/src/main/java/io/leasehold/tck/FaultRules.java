@@ -469,7 +469,7 @@ interface FaultRules {
             assertEquals("true", holder.ask("held", key), "isHeld() in the other JVM");
             holder.pause();
             KitTime.real().pass(kit.ttl());
-            holder.tell("held", key);
+            holder.send("held", key);
             holder.resume();
             assertEquals("false", holder.answer(), "the first isHeld() of a JVM that was stopped for one ttl");
         }

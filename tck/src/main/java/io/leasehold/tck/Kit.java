@@ -43,13 +43,13 @@ import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * What the test of a rule works with: clients and stores on one back end, time, and keys that belong to this test only. After the test
+ * Gives the test of a rule its clients and stores on one back end, its time, and keys that belong to this test only. After the test
  * it checks what every test must leave behind: a history that keeps the promises, and no thread and no timer.
  */
 final class Kit implements RuleContext, AutoCloseable {
 
-    /** How many runs of one test overlap at the most. */
-    private static final int PARALLEL_RUNS = 3;
+    /** How many runs of one test may overlap. */
+    private static final int MAX_PARALLEL_RUNS = 3;
 
     private final long began = LeaseClock.system().nanoTime();
     private final OpenResources before = OpenResources.now();
@@ -74,7 +74,7 @@ final class Kit implements RuleContext, AutoCloseable {
     private boolean needsRecords;
     private volatile boolean broken;
 
-    /** Where the kit's own tests put something broken in the place of something correct. */
+    /** Where the TCK's own tests put something broken in the place of something correct. */
     static class Parts {
 
         /** Checks the history after each test. */
@@ -122,7 +122,7 @@ final class Kit implements RuleContext, AutoCloseable {
         }
     }
 
-    /** The kit found something wrong after a test, whatever the test was about. */
+    /** The TCK found something wrong after a test, whatever the test was about. */
     static final class Violation extends AssertionError {
         private static final long serialVersionUID = 1L;
 
@@ -175,7 +175,7 @@ final class Kit implements RuleContext, AutoCloseable {
                 numbers.clear(); // after a failure, the other workers begin no further run
             }
         };
-        ConcurrentStart.runToTheEnd(Collections.nCopies(Math.min(count, PARALLEL_RUNS), worker));
+        ConcurrentStart.runToTheEnd(Collections.nCopies(Math.min(count, MAX_PARALLEL_RUNS), worker));
         return List.copyOf(results);
     }
 

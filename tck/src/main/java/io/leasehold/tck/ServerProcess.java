@@ -148,7 +148,7 @@ public final class ServerProcess implements AutoCloseable {
         return process;
     }
 
-    /** Stops the process and those that it started by SIGSTOP; returns when they stand still. They lose nothing and answer nothing. */
+    /** Stops the process and those that it started by SIGSTOP; returns when they are paused. They lose nothing and answer nothing. */
     public void pause() {
         ProcessSignals.pause(running().toHandle());
     }
@@ -173,7 +173,7 @@ public final class ServerProcess implements AutoCloseable {
         return Unchecked.call(() -> running().waitFor(END.toMillis(), TimeUnit.MILLISECONDS));
     }
 
-    /** Ends the process in order, by SIGTERM, and by SIGKILL if it does not end within ten seconds. */
+    /** Shuts the process down cleanly by SIGTERM, and by SIGKILL if it does not end within ten seconds. */
     public void stop() {
         resume(); // a process that is paused does not follow
         running().destroy();
@@ -182,7 +182,7 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Ends it in order and starts it again with its data. */
+    /** Shuts it down cleanly and starts it again with its data. */
     public void restart() {
         stop();
         start();
@@ -284,7 +284,7 @@ public final class ServerProcess implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()));
     }
 
-    /** Ends the process, in order if it follows, and deletes the copy of its data. Its data and its log stay. Repeatable. */
+    /** Ends the process, cleanly if possible, and deletes the copy of its data. Its data and its log stay. Repeatable. */
     @Override
     public void close() {
         if (isRunning()) {

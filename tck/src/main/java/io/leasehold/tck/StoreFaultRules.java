@@ -113,9 +113,9 @@ interface StoreFaultRules {
         WatchFaults faults = new WatchFaults(kit);
         try (Watch unused = watcher.watch(key, faults.listener("the first watch of a key")::run);
                 Watch unusedToo = watcher.watch(key, faults.listener("the second watch of a key")::run)) {
-            faults.requireTold(() -> change(writer, key, ""), "for a write");
+            faults.requireNotified(() -> change(writer, key, ""), "for a write");
             watcher.watch(key, () -> {}).close();
-            faults.requireTold(() -> change(writer, key, ""), "after a third one was closed");
+            faults.requireNotified(() -> change(writer, key, ""), "after a third one was closed");
         }
     }
 

@@ -119,7 +119,7 @@ final class TckExtension
         add(context, cause instanceof Kit.NotOffered ? Outcome.NOT_OFFERED : outcome, message(cause));
     }
 
-    /** What the kit finds after a test counts against the rule that it is about, and not against the rule of the test. */
+    /** What the TCK finds after a test counts against the rule that it is about, and not against the rule of the test. */
     @Override
     public void testFailed(ExtensionContext context, Throwable cause) {
         if (!(cause instanceof Kit.Violation)) {

@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
-/** How a call has ended: with an answer, or with a failure. */
+/** Holds the outcome of a call: its answer or its failure. */
 public record Ending<T>(Optional<T> answer, Optional<Exception> failure) {
 
     public static <T> Ending<T> of(Callable<T> call) {

@@ -11,9 +11,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * One call of a store or a provider, prepared on a key of its own, that is to meet a fault.
+ * Pairs one call of a store or a provider with the check of its outcome after a fault. The call has a key of its own.
  *
- * @param truth runs when the fault is over, and fails if the call has said what is not so. Its text tells the method and the fault
+ * @param truth runs when the fault is over, and fails if the call has said what is not so. Its text names the method and the fault
  */
 public record Probe<T>(Call<T> call, BiConsumer<Ending<T>, String> truth) {
 

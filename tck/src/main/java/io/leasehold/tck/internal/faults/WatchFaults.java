@@ -17,7 +17,7 @@ public final class WatchFaults {
 
     private static final Duration OUTAGE = Duration.ofMillis(500);
 
-    /** A watch that has just connected may fire more than once. That must not count as word of the next write. */
+    /** A watch that has just connected may fire more than once. That must not count as a notification of the next write. */
     private static final Duration SETTLING = Duration.ofMillis(200);
 
     private final RuleContext context;
@@ -32,7 +32,7 @@ public final class WatchFaults {
         return counts.computeIfAbsent(method, name -> new AtomicInteger())::incrementAndGet;
     }
 
-    /** The writer opens another client, and returns what makes a change that each watch must tell. */
+    /** The writer opens another client, and returns what makes a change that each watch must report. */
     public void requireSurvival(Wire wire, Supplier<Callable<?>> writer) {
         FaultProxy proxy = wire.proxy();
         requireAllFire(Duty.LASTING_WATCH, "when it began");
@@ -63,13 +63,13 @@ public final class WatchFaults {
             Object unused = CallFaults.recovered(context, change);
         }
         requireAllFire(Duty.MISSED_WRITES, "after an outage in which it had missed a write");
-        requireTold(change, "for a write after its connection was reset");
+        requireNotified(change, "for a write after its connection was reset");
         context.closeOpenConnections(proxy);
-        requireTold(change, "for a write after the server had closed its connection");
-        requireTold(change, "for the second write after the server had closed its connection");
+        requireNotified(change, "for a write after the server had closed its connection");
+        requireNotified(change, "for the second write after the server had closed its connection");
     }
 
-    public void requireTold(Callable<?> change, String when) {
+    public void requireNotified(Callable<?> change, String when) {
         clear();
         Object unused = CallFaults.recovered(context, change);
         requireAllFire(Duty.LASTING_WATCH, when);

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
-/** Threads that lock and unlock keys until they are closed. An outage is no error for them. */
+/** Runs threads that lock and unlock keys until they are closed. An outage is no error for them. */
 public final class BusyCallers implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 100;

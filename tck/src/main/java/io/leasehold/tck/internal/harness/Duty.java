@@ -1,6 +1,6 @@
 package io.leasehold.tck.internal.harness;
 
-/** What a store or a provider has to do, and the mistake that most often breaks it. */
+/** Explains a failed test: names what a store or a provider has to do, and the mistake that most often breaks it. */
 public enum Duty {
     ATOMIC_WRITE(
             "The server must compare and write in one step, also for a key without a record",

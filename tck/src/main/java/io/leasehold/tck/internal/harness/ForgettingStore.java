@@ -11,7 +11,7 @@ import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.testing.ManualClock;
 import java.time.Duration;
 
-/** A lease store in memory that forgets keys when it is told to, for the tests that prune a gate. Its time stands still. */
+/** Keeps leases in memory and deletes their records on demand, for the tests that prune a gate. Its clock is manual. */
 public final class ForgettingStore implements AutoCloseable {
 
     public static final Duration TIMEOUT = Duration.ofSeconds(30);

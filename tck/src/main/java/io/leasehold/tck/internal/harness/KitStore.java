@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The store under test, as one process sees it. If a call throws, or answers what no store may answer, the test fails with words about
+ * Calls the store under test as one process would. If a call throws, or answers what no store may answer, the test fails with a message about
  * the store.
  */
 public final class KitStore implements AutoCloseable {
@@ -233,7 +233,7 @@ public final class KitStore implements AutoCloseable {
         return answer("watch of '" + key + "'", () -> store.watch(key, changes));
     }
 
-    /** Collects what a watch tells. */
+    /** Collects the notifications of a watch. */
     public static final class Notifications implements Changes {
         public final AtomicInteger count = new AtomicInteger();
         public final Map<Version, Stored> records = new ConcurrentHashMap<>();

@@ -2,7 +2,7 @@ package io.leasehold.tck.internal.harness;
 
 import org.opentest4j.TestAbortedException;
 
-/** The test does not concern a provider that does not declare the capability, or has no store. */
+/** Aborts a test because the provider does not declare the capability, or has no store. */
 public final class NotDeclared extends TestAbortedException {
     private static final long serialVersionUID = 1L;
 

@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What this process has open at one moment.
+ * Records what this process has open at one moment.
  *
  * @param threads all live threads, without those of the JVM
- * @param files open file descriptors, sockets among them; zero where the platform does not tell
+ * @param files open file descriptors, sockets among them; zero where the platform does not report them
  * @param timers timers that wait in virtual time
  */
 public record OpenResources(Set<Thread> threads, int files, int timers) {
@@ -26,7 +26,7 @@ public record OpenResources(Set<Thread> threads, int files, int timers) {
     /** The JVM runs virtual threads on these; a class of the JDK that older versions do not have. */
     private static final String CARRIER = "jdk.internal.misc.CarrierThread";
 
-    /** Threads of the JVM, of its shared pool, of JUnit and of the kit come and go as they like. */
+    /** Threads of the JVM, of its shared pool, of JUnit and of the TCK come and go as they like. */
     private static final List<String> NOT_OURS = List.of(
             ConcurrentStart.THREAD_NAME,
             "ForkJoinPool.commonPool-",
@@ -92,7 +92,7 @@ public record OpenResources(Set<Thread> threads, int files, int timers) {
                 .toList();
     }
 
-    /** The threads of the SDK and of the kit's clients. */
+    /** The threads of the SDK and of the TCK's clients. */
     private long ownThreads() {
         return threads.stream()
                 .map(Thread::getName)

@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A JVM of its own with this one's class path. It gets orders in lines on its standard input, and answers each in one line. It is
+ * Runs another JVM with this one's class path. It gets commands in lines on its standard input, and answers each in one line. It is
  * killed at the end.
  */
 public final class OtherProcess implements AutoCloseable {
@@ -29,12 +29,12 @@ public final class OtherProcess implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Process process;
-    private final PrintWriter orders;
+    private final PrintWriter commands;
     private final BufferedReader answers;
 
     private OtherProcess(Process process) {
         this.process = process;
-        this.orders = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
+        this.commands = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
         this.answers = process.inputReader(StandardCharsets.UTF_8);
     }
 
@@ -53,14 +53,14 @@ public final class OtherProcess implements AutoCloseable {
         return new OtherProcess(Unchecked.call(jvm::start));
     }
 
-    /** Starts the production client; {@link #main} lists its orders. */
+    /** Starts the production client; {@link #main} lists its commands. */
     public static OtherProcess client(String uri) {
         return start(OtherProcess.class, uri);
     }
 
-    /** Gives an order; the answer comes later. */
-    public void tell(String... words) {
-        orders.println(String.join("\t", words));
+    /** Sends a command; the answer comes later. */
+    public void send(String... words) {
+        commands.println(String.join("\t", words));
     }
 
     /** Waits for the next answer. */
@@ -73,7 +73,7 @@ public final class OtherProcess implements AutoCloseable {
     }
 
     public String ask(String... words) {
-        tell(words);
+        send(words);
         return answer();
     }
 
@@ -103,8 +103,8 @@ public final class OtherProcess implements AutoCloseable {
     }
 
     /**
-     * Runs in the other JVM until its input ends. Each line of the input is an order, whose words are separated by tabs. The answer to a
-     * failed order begins with {@code error}.
+     * Runs in the other JVM until its input ends. Each line of the input is a command, whose words are separated by tabs. The answer to a
+     * failed command begins with {@code error}.
      *
      * <ul>
      *   <li>{@code start}: answers {@code started}
@@ -115,36 +115,36 @@ public final class OtherProcess implements AutoCloseable {
      * </ul>
      */
     public static void main(String[] arguments) throws IOException {
-        BufferedReader orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         Map<String, Lease> leases = new HashMap<>();
         try (LeaseClient client = LeaseClient.open(arguments[0])) {
-            for (String order = orders.readLine(); order != null; order = orders.readLine()) {
-                System.out.println(answerTo(order.split("\t", -1), client, leases));
+            for (String line = commands.readLine(); line != null; line = commands.readLine()) {
+                System.out.println(answerTo(line.split("\t", -1), client, leases));
             }
         }
     }
 
-    private static String answerTo(String[] order, LeaseClient client, Map<String, Lease> leases) {
+    private static String answerTo(String[] command, LeaseClient client, Map<String, Lease> leases) {
         try {
-            return switch (order[0]) {
+            return switch (command[0]) {
                 case "start" -> "started";
                 case "acquire" -> {
-                    LeaseSpec spec = LeaseSpec.of(order[1]).ttl(Duration.parse(order[2]));
+                    LeaseSpec spec = LeaseSpec.of(command[1]).ttl(Duration.parse(command[2]));
                     Lease lease = client.acquire(spec, TIMEOUT);
-                    leases.put(order[1], lease);
+                    leases.put(command[1], lease);
                     yield lease.token().text();
                 }
                 case "held" ->
                     Boolean.toString(
-                            Objects.requireNonNull(leases.get(order[1])).isHeld());
+                            Objects.requireNonNull(leases.get(command[1])).isHeld());
                 case "increment" -> {
-                    LeaseSpec spec = LeaseSpec.of(order[1]).ttl(Duration.parse(order[2]));
-                    for (int i = 0; i < Integer.parseInt(order[4]); i++) {
-                        increment(client, spec, Path.of(order[3]));
+                    LeaseSpec spec = LeaseSpec.of(command[1]).ttl(Duration.parse(command[2]));
+                    for (int i = 0; i < Integer.parseInt(command[4]); i++) {
+                        increment(client, spec, Path.of(command[3]));
                     }
-                    yield order[4];
+                    yield command[4];
                 }
-                default -> throw new IllegalArgumentException("unknown order: " + order[0]);
+                default -> throw new IllegalArgumentException("unknown order: " + command[0]);
             };
         } catch (Exception e) {
             return "error " + e;

@@ -14,7 +14,7 @@ public final class ProcessSignals {
 
     private ProcessSignals() {}
 
-    /** Sends SIGSTOP to a process and its children. Where the system tells, returns only when all of them have stopped. */
+    /** Sends SIGSTOP to a process and its children. Where the system reports their state, returns only when all of them have stopped. */
     public static void pause(ProcessHandle process) {
         signal(process, "STOP");
         Path stat = Path.of("/proc", Long.toString(process.pid()), "stat");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.MethodOrdererContext;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Tests that may run at the same time. The lanes follow each other in this order. */
+/** Groups the tests that may run at the same time. The lanes follow each other in this order. */
 public enum Lane {
     /** Rules for stores, on keys of their own. */
     STORE(6),

@@ -1,6 +1,5 @@
 package io.leasehold.tck.internal.proxy;
 
-import io.leasehold.tck.FaultProxy;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayDeque;
@@ -8,13 +7,13 @@ import java.util.Arrays;
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
 
-/** Reads a socket for the {@link FaultProxy}, and notes when bytes arrive, also while earlier ones are delayed. Used by one thread. */
+/** Reads a socket for the {@code FaultProxy}, and notes when bytes arrive, also while earlier ones are delayed. Used by one thread. */
 public final class Arrivals {
 
     private static final int READ_BYTES = 1 << 16;
     private static final long MIN_POLL_NANOS = 1_000_000;
 
-    /** If hundreds of connections looked each millisecond for seconds, they would starve the client under test. */
+    /** If hundreds of connections polled each millisecond for seconds, they would starve the client under test. */
     private static final int MAX_POLLS_PER_DELAY = 200;
 
     private final Socket from;

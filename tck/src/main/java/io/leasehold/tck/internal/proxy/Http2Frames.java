@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** Requests in HTTP/2 without TLS, as their bodies and all else. A body may come late while other requests of its connection go on. */
+/** Splits HTTP/2 requests without TLS into their bodies and all other frames. A body may come late while other requests of its connection go on. */
 public final class Http2Frames {
 
     private static final String PREFACE = "PRI * HTTP/2.0";

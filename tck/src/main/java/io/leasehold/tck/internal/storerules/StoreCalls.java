@@ -31,7 +31,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** The ways in which one store reads, writes and deletes, in a common form. So a rule can try each of them. */
+/** Offers all reads, writes and deletions of one store in a common form, so that a rule can try each of them. */
 public final class StoreCalls {
 
     private static final Duration TIMEOUT = KitStore.TIMEOUT;

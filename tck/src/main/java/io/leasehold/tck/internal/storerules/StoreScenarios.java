@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What may happen when a call of one store meets the work of another one. Each method plays its scenario for each kind of call. */
+/** Checks what happens when a call of one store overlaps the work of another one. Each method plays its scenario for each kind of call. */
 public final class StoreScenarios {
 
     private static final Duration TIMEOUT = KitStore.TIMEOUT;
