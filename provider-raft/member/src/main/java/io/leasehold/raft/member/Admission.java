@@ -36,7 +36,7 @@ final class Admission {
     private static final Duration LONGEST_ENLISTING = Duration.ofSeconds(5);
     private static final long PAUSE_MILLIS = 200;
 
-    private final RaftNodeConfig config;
+    private final MemberSettings settings;
     private final Layout layout;
     private final RecordTable table;
     private final TermIndex stored;
@@ -57,9 +57,9 @@ final class Admission {
         }
     }
 
-    Admission(RaftNodeConfig config, Identity identity, StoredLog log, RecordTable table) {
-        this.config = config;
-        this.layout = Layout.of(config);
+    Admission(MemberSettings settings, Identity identity, StoredLog log, RecordTable table) {
+        this.settings = settings;
+        this.layout = Layout.of(settings);
         this.table = table;
         this.stored = log.last();
         this.storedDisks = Map.copyOf(log.disks());
@@ -112,9 +112,9 @@ final class Admission {
                 && known.getRaftTerm() >= stored.getTerm()) {
             throw new IllegalStateException("the newest entries of member '" + identity.member()
                     + "' are gone: it has acknowledged entry " + known.getAcknowledged() + ", and directory "
-                    + config.directory() + " ends at entry " + stored.getIndex()
+                    + settings.directory() + " ends at entry " + stored.getIndex()
                     + ". An older copy was put back, or the disk had not kept what it was told to. "
-                    + DamagedFileException.REMEDY);
+                    + FileDamageException.REMEDY);
         }
         requireSameHistory(peer, known);
     }
@@ -130,7 +130,7 @@ final class Admission {
                 && known.getDisk().isEmpty()) {
             throw new IllegalStateException("member '" + peer + "' has lost its disk and has bootstrapped another group"
                     + " of this name, whose tokens begin again. Stop the other members, and run 'leasehold raft recover'"
-                    + " on directory " + config.directory());
+                    + " on directory " + settings.directory());
         }
     }
 
@@ -142,7 +142,7 @@ final class Admission {
         return new IllegalStateException("member id '" + identity.member() + "' belongs to another disk (" + known
                 + ", the one in " + layout.identity() + " is " + identity.disk()
                 + "): a member whose data is lost has forgotten its votes. If the volume is only not mounted, mount it."
-                + " Otherwise: " + DamagedFileException.REMEDY);
+                + " Otherwise: " + FileDamageException.REMEDY);
     }
 
     /** Why this member stops if a recovery has left it behind; empty if it has nothing of the time before. */
@@ -153,8 +153,9 @@ final class Admission {
 
     private IllegalStateException leftBehind() {
         return new IllegalStateException("the group was recovered from the directory of another member, so the data in "
-                + config.directory() + " are outdated. Run 'leasehold raft restore' with the options of 'leasehold raft"
-                + " start', start this member with --join, and run 'leasehold raft add " + config.self() + "'");
+                + settings.directory()
+                + " are outdated. Run 'leasehold raft restore' with the options of 'leasehold raft"
+                + " start', start this member with --join, and run 'leasehold raft add " + settings.self() + "'");
     }
 
     /**
@@ -223,9 +224,9 @@ final class Admission {
      */
     void elected() throws IOException {
         hasEntries = true;
-        if (!isComplete() && (othersHaveEntries || config.founders().size() != 1)) {
+        if (!isComplete() && (othersHaveEntries || settings.initialMembers().size() != 1)) {
             throw new IllegalStateException("member '" + identity.member() + "' has elected itself before it had"
-                    + " caught up. " + DamagedFileException.REMEDY);
+                    + " caught up. " + FileDamageException.REMEDY);
         }
         complete();
     }

@@ -27,13 +27,13 @@ final class CheckedFile {
         return (lines + SUM + HexFormat.of().toHexDigits((int) sum.getValue()) + "\n").getBytes(UTF_8);
     }
 
-    /** @throws DamagedFileException if the checksum is wrong or missing */
+    /** @throws FileDamageException if the checksum is wrong or missing */
     static Map<String, String> read(Path file) throws IOException {
         String text = text(file);
         Map<String, String> values = values(text);
         values.remove("crc32c");
         if (!text.equals(new String(content(values), UTF_8))) {
-            throw new DamagedFileException(file, "it does not match its checksum");
+            throw new FileDamageException(file, "it does not match its checksum");
         }
         return values;
     }
@@ -45,7 +45,7 @@ final class CheckedFile {
 
     private static String text(Path file) throws IOException {
         if (Files.size(file) > LARGEST) {
-            throw new DamagedFileException(file, "it has more than " + LARGEST + " bytes");
+            throw new FileDamageException(file, "it has more than " + LARGEST + " bytes");
         }
         return new String(Files.readAllBytes(file), UTF_8);
     }

@@ -50,7 +50,7 @@ final class Checkpoints {
             if (Files.exists(file)) {
                 return Long.parseLong(CheckedFile.read(file).getOrDefault(INDEX, "-1"));
             }
-        } catch (DamagedFileException e) {
+        } catch (FileDamageException e) {
             LOG.info("{}, and is written again", e.finding());
             Files.delete(file);
         }
@@ -123,7 +123,7 @@ final class Checkpoints {
             if (copies.isEmpty() && termOfLog == 0) {
                 return;
             }
-            throw new DamagedFileException(file, "it is missing");
+            throw new FileDamageException(file, "it is missing");
         }
         Properties stored = new Properties();
         long term;
@@ -131,15 +131,15 @@ final class Checkpoints {
             stored.load(in);
             term = Long.parseLong(stored.getProperty(TERM, ""));
         } catch (IllegalArgumentException e) {
-            throw new DamagedFileException(file, "it has no Raft term");
+            throw new FileDamageException(file, "it has no Raft term");
         }
         long least = copies.containsKey(TERM) ? term() : termOfLog;
         if (term < least) {
-            throw new DamagedFileException(file, "it has Raft term " + term + ", but the member has been in " + least);
+            throw new FileDamageException(file, "it has Raft term " + term + ", but the member has been in " + least);
         }
         String votedFor = stored.getProperty(VOTE);
         if (votedFor == null || (term == term() && !votedFor().isEmpty() && !votedFor.equals(votedFor()))) {
-            throw new DamagedFileException(file, "it does not have the member's vote of Raft term " + term);
+            throw new FileDamageException(file, "it does not have the member's vote of Raft term " + term);
         }
         if (term < termOfLog) { // the library goes on after it has failed to store a term; it then gives no vote
             writeTerm(layout, termOfLog);
@@ -163,7 +163,7 @@ final class Checkpoints {
                 : Optional.empty();
         if (!Files.exists(file)) {
             if (copy.isPresent() || (hasSnapshot && logged.isEmpty() && copies.isEmpty())) {
-                throw new DamagedFileException(file, "it is missing");
+                throw new FileDamageException(file, "it is missing");
             }
             return;
         }
@@ -172,7 +172,7 @@ final class Checkpoints {
         try {
             stored = LogEntryProto.parseFrom(bytes);
         } catch (IOException e) {
-            throw new DamagedFileException(file, "it cannot be parsed");
+            throw new FileDamageException(file, "it cannot be parsed");
         }
         boolean isSound = copy.equals(Optional.of(stored))
                 || stored.equals(logged.get(stored.getIndex()))
@@ -180,7 +180,7 @@ final class Checkpoints {
                         && !logged.containsKey(stored.getIndex())
                         && copy.stream().allMatch(older -> isLater(stored, older)));
         if (!isSound) {
-            throw new DamagedFileException(file, "it does not name the members that were stored");
+            throw new FileDamageException(file, "it does not name the members that were stored");
         }
     }
 

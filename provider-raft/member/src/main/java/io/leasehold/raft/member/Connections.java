@@ -1,15 +1,12 @@
 package io.leasehold.raft.member;
 
 import io.grpc.BindableService;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
+import io.grpc.ServerStreamTracer;
+import io.grpc.ServerTransportFilter;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
@@ -23,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** How a member reaches the others, and how they, clients and this process reach it. */
@@ -31,16 +27,16 @@ final class Connections implements AutoCloseable {
 
     private static final int LARGEST_REQUEST = 4 << 20;
 
-    private final RaftNodeConfig config;
+    private final MemberSettings settings;
     private final RaftGroup.Channels channels;
     private final String inside;
     private final Map<String, ManagedChannel> toMembers = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<Server> servers = new ConcurrentLinkedQueue<>();
 
-    Connections(RaftNodeConfig config) {
-        this.config = config;
-        this.channels = config.channels();
-        this.inside = "leasehold-raft-" + config.self().id() + "-" + System.identityHashCode(this);
+    Connections(MemberSettings settings) {
+        this.settings = settings;
+        this.channels = settings.channels();
+        this.inside = "leasehold-raft-" + settings.self().id() + "-" + System.identityHashCode(this);
     }
 
     /**
@@ -48,23 +44,29 @@ final class Connections implements AutoCloseable {
      *
      * @return ends the serving, and leaves the ways to the others open
      */
-    AutoCloseable serve(BindableService service, RaftLeaseNode node, MemberMetrics metrics) throws IOException {
-        NettyServerBuilder network = NettyServerBuilder.forAddress(config.listen())
-                .addTransportFilter(metrics.ofConnections())
+    AutoCloseable serve(
+            BindableService service,
+            ServerInterceptor trailers,
+            ServerTransportFilter connectionFilter,
+            ServerStreamTracer.Factory requestTracers)
+            throws IOException {
+        NettyServerBuilder network = NettyServerBuilder.forAddress(
+                        settings.listenAddress().get())
+                .addTransportFilter(connectionFilter)
                 .maxInboundMessageSize(LARGEST_REQUEST)
                 .permitKeepAliveTime(Access.SHORTEST_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // a client that vanished leaves no connection behind
                 .keepAliveTime(4 * Access.SHORTEST_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(2 * Access.SHORTEST_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
-        config.tls().ifPresent(files -> network.sslContext(Access.http2(files.context(), ClientAuth.REQUIRE)));
+        settings.tls().ifPresent(files -> network.sslContext(Access.http2(files.context(), ClientAuth.REQUIRE)));
         ServerBuilder<?> process = InProcessServerBuilder.forName(inside);
         for (ServerBuilder<?> builder : List.<ServerBuilder<?>>of(network, process)) {
             Server server = builder.addService(service)
                     .directExecutor() // the service leaves the thread of the network for what blocks
-                    .intercept(new TellsMembers(node))
-                    .intercept(Role.ofCallers(config.secrets()))
-                    .addStreamTracerFactory(metrics.ofRequests())
+                    .intercept(trailers)
+                    .intercept(Role.ofCallers(settings.secrets()))
+                    .addStreamTracerFactory(requestTracers)
                     .build();
             servers.add(server);
             Server unused = server.start();
@@ -72,42 +74,16 @@ final class Connections implements AutoCloseable {
         return this::stopServing;
     }
 
-    /** Tells with each answer who leads and who belongs to the group. */
-    private record TellsMembers(RaftLeaseNode node) implements ServerInterceptor {
-        @Override
-        public <Q, A> ServerCall.Listener<Q> interceptCall(
-                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            return next.startCall(
-                    new SimpleForwardingServerCall<>(call) {
-                        @Override
-                        public void close(Status status, Metadata trailers) {
-                            trailers.put(
-                                    RaftGroup.LEADER,
-                                    node.leader()
-                                            .map(leader -> leader.member().address())
-                                            .orElse(""));
-                            trailers.put(
-                                    RaftGroup.MEMBERS,
-                                    node.members().stream()
-                                            .map(RaftMember::address)
-                                            .collect(Collectors.joining(",")));
-                            super.close(status, trailers);
-                        }
-                    },
-                    headers);
-        }
-    }
-
     /** For a client in this process; closed by it. */
     ManagedChannel ofClient(String address) {
-        return address.equals(config.self().address())
+        return address.equals(settings.self().address())
                 ? InProcessChannelBuilder.forName(inside).directExecutor().build()
                 : channels.open(address);
     }
 
     /** Where a client in this process begins. This member comes first: it may lead. */
     List<String> addresses() {
-        return Stream.concat(Stream.of(config.self()), config.peers().stream())
+        return Stream.concat(Stream.of(settings.self()), settings.peers().stream())
                 .map(RaftMember::address)
                 .distinct()
                 .toList();

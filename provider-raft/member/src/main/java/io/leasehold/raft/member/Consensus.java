@@ -89,7 +89,7 @@ final class Consensus implements AutoCloseable {
 
     private static final Duration RESTART_PERIOD = Duration.ofMinutes(5);
 
-    private final RaftNodeConfig config;
+    private final MemberSettings settings;
     private final Layout layout;
     private final Checkpoints checkpoints;
     private final Admission admission;
@@ -129,25 +129,25 @@ final class Consensus implements AutoCloseable {
      * @throws IllegalStateException if the directory is damaged or has lost something
      */
     Consensus(
-            RaftNodeConfig config,
+            MemberSettings settings,
             Identity identity,
             RecordTable table,
             Expiries expiries,
             Peers peers,
             Runnable onChange)
             throws IOException {
-        this.config = config;
-        this.layout = Layout.of(config);
+        this.settings = settings;
+        this.layout = Layout.of(settings);
         this.checkpoints = new Checkpoints(layout);
-        this.admission = new Admission(config, identity, StoredLog.check(layout, checkpoints), table);
-        peers.vouch(config.peers()).forEach((peer, known) -> admission.requireWhole(peer.id(), known));
+        this.admission = new Admission(settings, identity, StoredLog.check(layout, checkpoints), table);
+        peers.vouch(settings.peers()).forEach((peer, known) -> admission.requireWhole(peer.id(), known));
         this.table = table;
         this.expiries = expiries;
         this.peers = peers;
-        this.transport = new RatisTransport(config, peers.connections(), admission, this);
+        this.transport = new RatisTransport(settings, peers.connections(), admission, this);
         this.onChange = onChange;
         this.group = RaftGroupId.valueOf(layout.group());
-        this.self = RaftPeerId.valueOf(config.self().id());
+        this.self = RaftPeerId.valueOf(settings.self().id());
         this.library = open();
     }
 
@@ -155,8 +155,8 @@ final class Consensus implements AutoCloseable {
         RatisStateMachine state = new RatisStateMachine(layout, table, this);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(self)
-                .setGroup(RaftGroup.valueOf(group, peers(config.founders())))
-                .setProperties(RatisSettings.of(config))
+                .setGroup(RaftGroup.valueOf(group, peers(settings.initialMembers())))
+                .setProperties(RatisSettings.of(settings))
                 .setParameters(transport.parameters())
                 .setStateMachine(state)
                 .setOption(RaftStorage.StartupOption.RECOVER)
@@ -185,7 +185,7 @@ final class Consensus implements AutoCloseable {
     /** Takes part. */
     void start() throws IOException {
         startServer();
-        long snapshotInterval = config.get(RaftNodeConfig.SNAPSHOT_INTERVAL).toMillis();
+        long snapshotInterval = settings.snapshotInterval().toMillis();
         Future<?> unused =
                 keeper.scheduleWithFixedDelay(this::keepRunning, LOOK_EVERY_MILLIS, LOOK_EVERY_MILLIS, MILLISECONDS);
         unused = keeper.scheduleWithFixedDelay(this::writeSnapshot, snapshotInterval, snapshotInterval, MILLISECONDS);
@@ -216,8 +216,7 @@ final class Consensus implements AutoCloseable {
                 long committed = log.getLastCommittedIndex(); // first: a new leader may truncate what is only fsynced
                 checkpoints.saveCommitted(Math.min(committed, log.getFlushIndex()));
                 if (library.state()
-                        .hasLogLongerThan(Math.max(
-                                SHORT_LOG_BYTES, USUAL_ENTRY_BYTES * config.get(RaftNodeConfig.SNAPSHOT_EVERY)))) {
+                        .hasLogLongerThan(Math.max(SHORT_LOG_BYTES, USUAL_ENTRY_BYTES * settings.snapshotEvery()))) {
                     writeSnapshot();
                 }
             } else {
@@ -256,7 +255,7 @@ final class Consensus implements AutoCloseable {
     /** The library closes itself when it is not among the members. It may also have caught up only to a time before it was added. */
     private void requireNotRemoved() {
         Set<RaftMember> known = new HashSet<>(voters());
-        known.addAll(config.peers());
+        known.addAll(settings.peers());
         for (JsonNode status : peers.status(known).values()) {
             if (Peers.leads(status)
                     && status.path("voters")
@@ -326,7 +325,7 @@ final class Consensus implements AutoCloseable {
     void verify(SnapshotFile snapshot) throws IOException {
         try {
             snapshot.verify();
-        } catch (DamagedFileException e) {
+        } catch (FileDamageException e) {
             if (Files.exists(snapshot.path())) {
                 fail(e);
             }

@@ -1,30 +1,16 @@
 package io.leasehold.raft.member;
 
-import java.nio.file.Path;
-
 /** A file of a member is not what the member has written. The message names it. {@link RaftRepair} mends the member. */
 public final class DamagedFileException extends IllegalStateException {
 
-    /** What an operator does with a member that has lost data. */
-    static final String REMEDY = "Restore the member from its peers: run 'leasehold raft restore' with the options of"
-            + " 'leasehold raft start', and start it again. If no majority is left, see 'leasehold raft recover --help'";
-
     private static final long serialVersionUID = 1;
 
-    /** The file and its damage. */
-    private final String finding;
-
-    DamagedFileException(Path file, String how) {
-        this("file " + file + " is damaged: " + how);
-    }
-
-    private DamagedFileException(String finding) {
-        super(finding + ". " + REMEDY);
-        this.finding = finding;
-    }
-
-    /** The message without the remedy. */
-    String finding() {
-        return finding;
+    /** Takes the place of the internal exception. As a cause, that would only repeat the message. */
+    DamagedFileException(FileDamageException damage) {
+        super(damage.getMessage());
+        setStackTrace(damage.getStackTrace());
+        for (Throwable suppressed : damage.getSuppressed()) {
+            addSuppressed(suppressed);
+        }
     }
 }

@@ -16,7 +16,7 @@ final class DataDirectory implements AutoCloseable {
 
     private static final int LONGEST_PID = 20;
 
-    private final RaftNodeConfig config;
+    private final MemberSettings settings;
     private final Layout layout;
     private final FileChannel lock;
 
@@ -26,10 +26,10 @@ final class DataDirectory implements AutoCloseable {
      * @throws IllegalStateException if another process uses it
      * @throws IOException if it cannot be read or written
      */
-    DataDirectory(RaftNodeConfig config) throws IOException {
-        this.config = config;
-        this.layout = Layout.of(config);
-        Path path = Files.createDirectories(config.directory());
+    DataDirectory(MemberSettings settings) throws IOException {
+        this.settings = settings;
+        this.layout = Layout.of(settings);
+        Path path = Files.createDirectories(settings.directory());
         this.lock = FileChannel.open(
                 path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
@@ -73,11 +73,11 @@ final class DataDirectory implements AutoCloseable {
                 || Files.exists(layout.copies())
                 || !Disk.list(layout.snapshots()).isEmpty();
         if (wasUsed && !Files.exists(file)) {
-            throw new DamagedFileException(file, "it is missing");
+            throw new FileDamageException(file, "it is missing");
         }
-        Identity identity = Files.exists(file) ? Identity.read(file, config) : Identity.ofEmptyDisk(config);
+        Identity identity = Files.exists(file) ? Identity.read(file, settings) : Identity.ofEmptyDisk(settings);
         if (identity.isComplete() && !wasUsed) { // only the name of the disk is left
-            identity = Identity.ofEmptyDisk(config);
+            identity = Identity.ofEmptyDisk(settings);
         }
         identity.write(file);
         return identity;

@@ -20,13 +20,9 @@ record Identity(String group, String member, String disk, boolean isComplete, lo
     private static final Set<String> WITHOUT_CHECKSUM = Set.of("disk", "group", "member");
 
     /** An empty disk may have been wiped. */
-    static Identity ofEmptyDisk(RaftNodeConfig config) {
+    static Identity ofEmptyDisk(MemberSettings settings) {
         return new Identity(
-                config.get(RaftNodeConfig.GROUP),
-                config.self().id(),
-                UUID.randomUUID().toString(),
-                false,
-                0);
+                settings.group(), settings.self().id(), UUID.randomUUID().toString(), false, 0);
     }
 
     /**
@@ -34,7 +30,7 @@ record Identity(String group, String member, String disk, boolean isComplete, lo
      *
      * @throws IllegalStateException if it is damaged, belongs to another member or group, or needs a migration
      */
-    static Identity read(Path file, RaftNodeConfig config) throws IOException {
+    static Identity read(Path file, MemberSettings settings) throws IOException {
         Map<String, String> values = CheckedFile.readUnchecked(file);
         if (values.containsKey("incarnation")) { // only the first format has this line
             throw new IllegalStateException("directory " + file.getParent() + " has the format of an earlier build of"
@@ -47,11 +43,11 @@ record Identity(String group, String member, String disk, boolean isComplete, lo
         }
         String disk = values.getOrDefault("disk", "");
         if (!isDisk(disk)) {
-            throw new DamagedFileException(file, "it names no disk");
+            throw new FileDamageException(file, "it names no disk");
         }
         return new Identity(
-                require(file, values, "group", config.get(RaftNodeConfig.GROUP)),
-                require(file, values, "member", config.self().id()),
+                require(file, values, "group", settings.group()),
+                require(file, values, "member", settings.self().id()),
                 disk,
                 Boolean.parseBoolean(values.getOrDefault("complete", "true")),
                 Long.parseLong(values.getOrDefault("recovery", "0")));

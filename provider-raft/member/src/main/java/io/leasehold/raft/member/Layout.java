@@ -13,9 +13,9 @@ import java.util.UUID;
  */
 record Layout(Path directory, Path storage, UUID group) {
 
-    static Layout of(RaftNodeConfig config) {
-        Path directory = config.directory().toAbsolutePath().normalize();
-        byte[] name = config.get(RaftNodeConfig.GROUP).getBytes(StandardCharsets.UTF_8);
+    static Layout of(MemberSettings settings) {
+        Path directory = settings.directory().toAbsolutePath().normalize();
+        byte[] name = settings.group().getBytes(StandardCharsets.UTF_8);
         return new Layout(directory, directory.resolve("log"), UUID.nameUUIDFromBytes(name));
     }
 

@@ -86,7 +86,7 @@ final class MemberMetrics {
             .register(registry);
 
     MemberMetrics(
-            RaftNodeConfig config,
+            MemberSettings settings,
             HealthServer.Status health,
             Consensus consensus,
             RecordTable table,
@@ -96,7 +96,7 @@ final class MemberMetrics {
                 .help("The version of this member, its id and its group.")
                 .labelNames("version", "member", "group")
                 .register(registry)
-                .addLabelValues(version(), config.self().id(), config.get(RaftNodeConfig.GROUP));
+                .addLabelValues(version(), settings.self().id(), settings.group());
         Counter expiries = Counter.builder()
                 .name(PREFIX + "expiries_total")
                 .help("Leases and other records whose time ended without another heartbeat.")
@@ -126,15 +126,15 @@ final class MemberMetrics {
         gauge(
                 "disk_free_bytes",
                 "Free space on the disk that has this member's data.",
-                () -> Files.getFileStore(config.directory()).getUsableSpace());
+                () -> Files.getFileStore(settings.directory()).getUsableSpace());
         gauge(
                 "disk_size_bytes",
                 "Size of the disk that has this member's data.",
-                () -> Files.getFileStore(config.directory()).getTotalSpace());
+                () -> Files.getFileStore(settings.directory()).getTotalSpace());
         gauges(
                 "certificate_expiry_timestamp_seconds",
                 "When the certificate expires that this member shows.",
-                page -> config.certificateExpiry().ifPresent(expiry -> page.call(seconds(expiry))));
+                page -> settings.certificateExpiry().ifPresent(expiry -> page.call(seconds(expiry))));
         gauge("snapshot_size_bytes", "Size of the newest snapshot.", () -> Files.size(snapshot(consensus)));
         gauge(
                 "snapshot_timestamp_seconds",

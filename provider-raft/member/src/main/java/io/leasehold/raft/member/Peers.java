@@ -37,7 +37,7 @@ record Peers(String self, Connections connections) {
                 peer -> peer.vouch(VouchRequest.newBuilder().setMember(self).build()));
     }
 
-    /** What {@link RaftLeaseNode#status} tells there. */
+    /** What {@code RaftLeaseNode.status()} tells there. */
     Map<RaftMember, JsonNode> status(Collection<RaftMember> members) {
         Map<RaftMember, StatusAnswer> answers = ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()));
         Map<RaftMember, JsonNode> all = new LinkedHashMap<>();

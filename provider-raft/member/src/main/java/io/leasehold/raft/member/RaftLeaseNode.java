@@ -54,6 +54,7 @@ public final class RaftLeaseNode implements AutoCloseable {
     private static final long LOOK_EVERY_MILLIS = 10;
 
     private final RaftNodeConfig config;
+    private final MemberSettings settings;
     private final LeaseClock clock;
     private final RecordTable table;
     private final Watches watches;
@@ -67,8 +68,9 @@ public final class RaftLeaseNode implements AutoCloseable {
 
     private RaftLeaseNode(RaftNodeConfig config, Supplier<ExpiryIndex> timers, LeaseClock clock) throws IOException {
         this.config = config;
+        this.settings = config.memberSettings();
         this.clock = clock;
-        DataDirectory directory = opened(new DataDirectory(config));
+        DataDirectory directory = opened(new DataDirectory(settings));
         try {
             events = Threads.one("events-" + config.self().id());
             open.push(events::shutdown);
@@ -78,18 +80,22 @@ public final class RaftLeaseNode implements AutoCloseable {
                     new Expiries(table, clock, timers, command -> consensus().submit(command)));
             table.listen(expiries);
             table.listen(watches);
-            Connections connections = opened(new Connections(config));
+            Connections connections = opened(new Connections(settings));
             Peers peers = new Peers(nodeId(), connections);
             ExecutorService blocking = Threads.many("requests-" + nodeId());
             open.push(blocking::shutdownNow);
-            consensus = opened(new Consensus(config, directory.identity(), table, expiries, peers, this::changed));
+            consensus = opened(new Consensus(settings, directory.identity(), table, expiries, peers, this::changed));
             HealthServer.Status health = new HealthServer.Status(
                     () -> consensus().dead().isEmpty(), this::isReady, this::isLeader, this::status);
-            MemberMetrics metrics = new MemberMetrics(config, health, consensus, table, watches);
+            MemberMetrics metrics = new MemberMetrics(settings, health, consensus, table, watches);
             listen(this::leader, metrics::leaderChanged);
             MemberService service = new MemberService(
                     new Operations(consensus, table, peers), watches, metrics, this::status, blocking);
-            opened(connections.serve(service, this, metrics));
+            opened(connections.serve(
+                    service,
+                    new MembershipTrailers(this::leader, this::members),
+                    metrics.ofConnections(),
+                    metrics.ofRequests()));
             consensus.start();
             group = opened(new RaftGroup(connections::ofClient, connections.addresses(), clock, MEMBER_TIMEOUT));
             LeaseScheduler scheduler = opened(clock.newScheduler("leasehold-raft-client-" + nodeId()));
@@ -142,6 +148,8 @@ public final class RaftLeaseNode implements AutoCloseable {
         caller.setContextClassLoader(RaftLeaseNode.class.getClassLoader());
         try {
             return new RaftLeaseNode(config, timers, clock);
+        } catch (FileDamageException e) {
+            throw new DamagedFileException(e);
         } finally {
             caller.setContextClassLoader(usual);
         }
@@ -284,7 +292,7 @@ public final class RaftLeaseNode implements AutoCloseable {
                 .put("revision", table.revision())
                 .put("keys", table.size())
                 .put("watches", watches.count());
-        config.certificateExpiry().ifPresent(expiry -> all.put("certificateExpires", expiry.toString()));
+        settings.certificateExpiry().ifPresent(expiry -> all.put("certificateExpires", expiry.toString()));
         ArrayNode voters = all.putArray("voters");
         members().forEach(member -> voters.add(member.toString()));
         return all.toString();

@@ -4,26 +4,19 @@ import io.leasehold.Durations;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.Tls;
-import io.leasehold.raft.Access;
-import io.leasehold.raft.RaftGroup;
 import io.leasehold.raft.RaftMember;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.net.ssl.X509KeyManager;
 
 /**
  * How one member of a group runs. Immutable and checked: {@link #of} refuses what is unknown, malformed or contradictory before anything
@@ -34,9 +27,6 @@ public final class RaftNodeConfig {
 
     /** The environment variable that names a file with settings; variables for single settings win over it. */
     public static final String FILE_VARIABLE = "LEASEHOLD_RAFT_CONFIG";
-
-    /** So many times the election timeout a leader is paused, or does not hear a majority, until it steps down. */
-    static final int STEP_DOWN_AFTER = 4;
 
     static final Setting<String> ID = Setting.text("id", "", "The id of this member among the peers.");
     static final Setting<String> PEERS = Setting.text(
@@ -157,7 +147,9 @@ public final class RaftNodeConfig {
         requireAtLeast(ELECTION_TIMEOUT, Duration.ofMillis(100), "the least");
         requireAtLeast(SMALLEST_TTL, election.multipliedBy(2), "twice election-timeout");
         requireAtLeast(
-                LONGEST_PAUSE, election.multipliedBy(STEP_DOWN_AFTER), STEP_DOWN_AFTER + " times election-timeout");
+                LONGEST_PAUSE,
+                election.multipliedBy(MemberSettings.STEP_DOWN_AFTER),
+                MemberSettings.STEP_DOWN_AFTER + " times election-timeout");
         requireAtLeast(SNAPSHOT_INTERVAL, Duration.ofSeconds(1), "the least");
         if (get(SNAPSHOT_EVERY) < 100) {
             throw new IllegalArgumentException(
@@ -283,7 +275,7 @@ public final class RaftNodeConfig {
     }
 
     /** Where this member listens. */
-    InetSocketAddress listen() {
+    private InetSocketAddress listen() {
         return get(LISTEN).isEmpty() ? new InetSocketAddress(self.host(), self.port()) : address(LISTEN);
     }
 
@@ -305,39 +297,26 @@ public final class RaftNodeConfig {
         return Path.of(get(DIRECTORY));
     }
 
-    Optional<Tls> tls() {
-        return tls;
-    }
-
-    /** When the certificate expires that this member shows to new connections. */
-    Optional<Instant> certificateExpiry() {
-        return tls.flatMap(Tls::keyManager)
-                .map(X509KeyManager.class::cast)
-                .flatMap(keys -> Stream.of("EC", "RSA", "EdDSA")
-                        .map(type -> keys.getServerAliases(type, null))
-                        .filter(Objects::nonNull)
-                        .flatMap(Arrays::stream)
-                        .findFirst()
-                        .map(keys::getCertificateChain))
-                .map(chain -> chain[0].getNotAfter().toInstant());
-    }
-
-    Optional<Path> secrets() {
+    private Optional<Path> secrets() {
         return Optional.of(get(SECRETS)).filter(file -> !file.isEmpty()).map(Path::of);
     }
 
-    /** Opens connections to other members. */
-    RaftGroup.Channels channels() {
-        return Access.channels(
+    /** Returns the values that the internal packages need. */
+    MemberSettings memberSettings() {
+        return new MemberSettings(
+                self,
+                peers,
+                get(START) == Start.FOUND ? peers : List.of(),
+                get(GROUP),
+                directory(),
+                this::listen,
                 tls,
-                () -> secrets()
-                        .map(file -> Role.read(file).getOrDefault("member", ""))
-                        .orElse(""));
-    }
-
-    /** The members of a group that starts for the first time; empty for a member that joins one. */
-    List<RaftMember> founders() {
-        return get(START) == Start.FOUND ? peers : List.of();
+                secrets(),
+                get(ELECTION_TIMEOUT),
+                get(LONGEST_PAUSE),
+                get(SNAPSHOT_EVERY),
+                get(SNAPSHOT_INTERVAL),
+                get(RETAINED_ENTRIES));
     }
 
     /** The member and its group, for people. */

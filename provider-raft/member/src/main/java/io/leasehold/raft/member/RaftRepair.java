@@ -35,9 +35,10 @@ public final class RaftRepair {
      * @throws IOException if the directory cannot be written
      */
     public static String restore(RaftNodeConfig config, Duration timeout) throws IOException, InterruptedException {
-        try (DataDirectory directory = new DataDirectory(config)) {
+        MemberSettings settings = config.memberSettings();
+        try (DataDirectory directory = new DataDirectory(settings)) {
             Layout layout = directory.layout();
-            Identity next = claimNextDisk(config, identityOrNew(config, layout), timeout);
+            Identity next = claimNextDisk(settings, identityOrNew(settings, layout), timeout);
             Path kept = newPlaceForFormerFiles(layout);
             moveInto(kept, layout.storage(), layout.copies(), layout.committed());
             next.write(layout.identity());
@@ -45,17 +46,17 @@ public final class RaftRepair {
         }
     }
 
-    private static Identity claimNextDisk(RaftNodeConfig config, Identity present, Duration timeout)
+    private static Identity claimNextDisk(MemberSettings settings, Identity present, Duration timeout)
             throws InterruptedException {
-        List<String> others = config.peers().stream()
-                .filter(peer -> !peer.equals(config.self()))
+        List<String> others = settings.peers().stream()
+                .filter(peer -> !peer.equals(settings.self()))
                 .map(RaftMember::address)
                 .toList();
         String otherwise = "If no majority is left, see 'leasehold raft recover --help'";
         if (others.isEmpty()) {
             throw new IllegalStateException("setting 'peers' names no other member to restore from. " + otherwise);
         }
-        try (RaftGroup group = new RaftGroup(config.channels(), others, LeaseClock.system(), MEMBER_TIMEOUT)) {
+        try (RaftGroup group = new RaftGroup(settings.channels(), others, LeaseClock.system(), MEMBER_TIMEOUT)) {
             Identity next =
                     present.replacing(Admission.claim(group, present, timeout).getDisk());
             if (!Admission.claim(group, next, timeout).getDisk().equals(next.disk())) {
@@ -86,16 +87,17 @@ public final class RaftRepair {
     }
 
     static String recover(RaftNodeConfig config, LeaseClock clock) throws IOException {
-        try (DataDirectory directory = new DataDirectory(config)) {
+        MemberSettings settings = config.memberSettings();
+        try (DataDirectory directory = new DataDirectory(settings)) {
             Layout layout = directory.layout();
-            Identity identity = identityOrNew(config, layout);
-            requireNoLeader(config);
+            Identity identity = identityOrNew(settings, layout);
+            requireNoLeader(settings);
             Layout draft = new Layout(layout.directory(), layout.directory().resolve("log.new"), layout.group());
             if (!Files.exists(layout.storage()) && Files.exists(draft.storage())) {
                 Disk.move(draft.storage(), layout.storage()); // an earlier run was interrupted
             }
             Recovery recovery = new Recovery(layout, clock);
-            recovery.writeTo(draft, config.self(), identity.disk());
+            recovery.writeTo(draft, settings.self(), identity.disk());
             identity.complete()
                     .ofRecovery(Math.max(recovery.micros(), identity.recovery() + 1))
                     .write(layout.identity());
@@ -107,11 +109,11 @@ public final class RaftRepair {
         }
     }
 
-    private static void requireNoLeader(RaftNodeConfig config) {
-        try (Connections connections = new Connections(config)) {
-            Peers peers = new Peers(config.self().id(), connections);
+    private static void requireNoLeader(MemberSettings settings) {
+        try (Connections connections = new Connections(settings)) {
+            Peers peers = new Peers(settings.self().id(), connections);
             for (Map.Entry<RaftMember, JsonNode> peer :
-                    peers.status(config.peers()).entrySet()) {
+                    peers.status(settings.peers()).entrySet()) {
                 if (Peers.leads(peer.getValue())) {
                     throw new IllegalStateException("member " + peer.getKey() + " leads, so the group has a majority."
                             + " A recovery would make a second group. Use 'leasehold raft restore' instead");
@@ -120,13 +122,13 @@ public final class RaftRepair {
         }
     }
 
-    private static Identity identityOrNew(RaftNodeConfig config, Layout layout) throws IOException {
+    private static Identity identityOrNew(MemberSettings settings, Layout layout) throws IOException {
         try {
             return Files.exists(layout.identity())
-                    ? Identity.read(layout.identity(), config)
-                    : Identity.ofEmptyDisk(config);
-        } catch (DamagedFileException e) {
-            return Identity.ofEmptyDisk(config);
+                    ? Identity.read(layout.identity(), settings)
+                    : Identity.ofEmptyDisk(settings);
+        } catch (FileDamageException e) {
+            return Identity.ofEmptyDisk(settings);
         }
     }
 

@@ -17,32 +17,31 @@ final class RatisSettings {
 
     private RatisSettings() {}
 
-    static RaftProperties of(RaftNodeConfig config) {
+    static RaftProperties of(MemberSettings settings) {
         RaftProperties all = new RaftProperties();
         RaftConfigKeys.Rpc.setType(all, new RatisTransport.Type());
 
-        long least = config.get(RaftNodeConfig.ELECTION_TIMEOUT).toMillis();
+        long least = settings.electionTimeout().toMillis();
         RaftServerConfigKeys.Rpc.setTimeoutMin(all, TimeDuration.valueOf(least, MILLISECONDS));
         RaftServerConfigKeys.Rpc.setTimeoutMax(all, TimeDuration.valueOf(2 * least, MILLISECONDS));
         // This also limits how long a candidate waits for votes, and JVMs that have just started are slow. A single
         // member needs none.
-        long first = config.founders().size() == 1 ? least / 5 : least;
+        long first = settings.initialMembers().size() == 1 ? least / 5 : least;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(all, TimeDuration.valueOf(first, MILLISECONDS));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(all, TimeDuration.valueOf(2 * first, MILLISECONDS));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(all, TimeDuration.valueOf(10, SECONDS));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-                all, TimeDuration.valueOf(RaftNodeConfig.STEP_DOWN_AFTER * least, MILLISECONDS));
+                all, TimeDuration.valueOf(MemberSettings.STEP_DOWN_AFTER * least, MILLISECONDS));
         // a member that is added must make progress in this time, also on a busy machine
         RaftServerConfigKeys.setStagingTimeout(all, TimeDuration.valueOf(10, SECONDS));
         // after a longer pause of the JVM the library closes itself for good, and the member starts a new one
         RaftServerConfigKeys.setCloseThreshold(
-                all,
-                TimeDuration.valueOf(config.get(RaftNodeConfig.LONGEST_PAUSE).toMillis(), MILLISECONDS));
+                all, TimeDuration.valueOf(settings.maxPause().toMillis(), MILLISECONDS));
         // nobody sends an entry twice, so the library need not remember its answers
         RaftServerConfigKeys.RetryCache.setExpiryTime(all, TimeDuration.valueOf(1, SECONDS));
 
         RaftServerConfigKeys.setStorageDir(
-                all, List.of(Layout.of(config).storage().toFile()));
+                all, List.of(Layout.of(settings).storage().toFile()));
         RaftServerConfigKeys.setStorageFreeSpaceMin(all, SizeInBytes.valueOf("16MB"));
         RaftServerConfigKeys.Log.setSegmentSizeMax(all, SizeInBytes.valueOf("8MB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(all, SizeInBytes.valueOf("2MB"));
@@ -59,10 +58,10 @@ final class RatisSettings {
         // the others drop their logs although a member is down
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(all, true);
         RaftServerConfigKeys.Log.setPurgeGap(all, 256);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(all, config.get(RaftNodeConfig.RETAINED_ENTRIES));
+        RaftServerConfigKeys.Log.setPurgePreservationLogNum(all, settings.retainedEntries());
 
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(all, true);
-        RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(all, config.get(RaftNodeConfig.SNAPSHOT_EVERY));
+        RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(all, settings.snapshotEvery());
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(all, false);
         RaftServerConfigKeys.Snapshot.setCreationGap(all, 1);
         RaftServerConfigKeys.Snapshot.setRetentionFileNum(all, 2);

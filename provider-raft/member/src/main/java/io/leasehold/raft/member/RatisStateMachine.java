@@ -3,7 +3,6 @@ package io.leasehold.raft.member;
 import io.leasehold.raft.member.StoredLog.Segment;
 import io.leasehold.raft.protocol.Answer;
 import io.leasehold.raft.protocol.Command;
-import io.leasehold.raft.protocol.Entry;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -150,7 +149,7 @@ final class RatisStateMachine extends BaseStateMachine {
             throw new IllegalStateException("the library applies a transaction without an entry");
         }
         try {
-            Answers answers = new Answers(commands(logged).stream()
+            Answers answers = new Answers(StoredLog.commands(logged).stream()
                     .map(command -> apply(command, logged.getTerm()))
                     .toList());
             updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
@@ -161,12 +160,6 @@ final class RatisStateMachine extends BaseStateMachine {
             consensus.fail(e);
             throw new IllegalStateException("entry " + logged.getIndex() + " cannot be applied", e);
         }
-    }
-
-    /** None if the entry is the library's own. */
-    static List<Command> commands(LogEntryProto logged) throws IOException {
-        return Entry.parseFrom(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())
-                .getCommandsList();
     }
 
     private Answer apply(Command command, long raftTerm) {

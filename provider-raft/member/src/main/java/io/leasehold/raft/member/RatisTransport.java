@@ -50,17 +50,17 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
     /** The follower fsyncs the whole snapshot before it answers the last part. */
     private static final Duration LONGEST_SNAPSHOT_PART = Duration.ofMinutes(2);
 
-    private final RaftNodeConfig config;
+    private final MemberSettings settings;
     private final Admission admission;
     private final Consensus consensus;
     private final Outages outages = new Outages();
     private final Connections connections;
     private final Map<RaftPeerId, String> addresses = new ConcurrentHashMap<>();
 
-    RatisTransport(RaftNodeConfig config, Connections connections, Admission admission, Consensus consensus) {
+    RatisTransport(MemberSettings settings, Connections connections, Admission admission, Consensus consensus) {
         this.admission = admission;
         this.consensus = consensus;
-        this.config = config;
+        this.settings = settings;
         this.connections = connections;
     }
 
@@ -126,7 +126,7 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         }
         Duration longest = kind == Letter.Kind.SNAPSHOT
                 ? LONGEST_SNAPSHOT_PART
-                : config.get(RaftNodeConfig.ELECTION_TIMEOUT).multipliedBy(2);
+                : settings.electionTimeout().multipliedBy(2);
         try {
             return content(MemberGrpc.newBlockingStub(connections.to(address))
                     .withDeadlineAfter(longest.toNanos(), TimeUnit.NANOSECONDS)
@@ -179,7 +179,7 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
 
     @Override
     public InetSocketAddress getInetSocketAddress() {
-        return config.listen();
+        return settings.listenAddress().get();
     }
 
     @Override

@@ -61,7 +61,7 @@ final class Recovery {
         for (SnapshotFile snapshot : SnapshotFile.in(layout.snapshots())) {
             try {
                 snapshot.verify();
-            } catch (DamagedFileException e) {
+            } catch (FileDamageException e) {
                 losses.add(e.finding());
                 continue;
             }
@@ -82,7 +82,7 @@ final class Recovery {
                     return;
                 }
                 if (entry.getIndex() > last.getIndex()) {
-                    RatisStateMachine.commands(entry).forEach(table::apply);
+                    StoredLog.commands(entry).forEach(table::apply);
                     last = TermIndex.valueOf(entry);
                 }
             }

@@ -254,7 +254,7 @@ final class Replicator extends LogAppenderBase {
             return getRaftLog().get(index);
         } catch (RaftLogIOException e) {
             if (isRunning() && index >= getRaftLog().getStartIndex()) {
-                consensus.fail(new DamagedFileException(
+                consensus.fail(new FileDamageException(
                         getServer()
                                 .getRaftStorage()
                                 .getStorageDir()

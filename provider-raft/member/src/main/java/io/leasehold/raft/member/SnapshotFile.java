@@ -86,23 +86,23 @@ record SnapshotFile(Path path) {
         };
     }
 
-    /** Reads the whole file, and throws a {@link DamagedFileException} unless it matches its checksum. */
+    /** Reads the whole file, and throws a {@link FileDamageException} unless it matches its checksum. */
     void verify() throws IOException {
         if (!Files.exists(checksum())) {
-            throw new DamagedFileException(path, "its checksum " + checksum() + " is missing");
+            throw new FileDamageException(path, "its checksum " + checksum() + " is missing");
         }
         MD5Hash expected;
         try {
             expected = MD5FileUtil.readStoredMd5ForFile(path.toFile());
         } catch (IOException e) {
-            throw new DamagedFileException(checksum(), "it has no checksum of " + path.getFileName());
+            throw new FileDamageException(checksum(), "it has no checksum of " + path.getFileName());
         }
         MessageDigest digest = MD5FileUtil.newMD5();
         try (InputStream in = open()) {
             in.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
         }
         if (!Objects.equals(expected, MD5Hash.newInstance(digest.digest()))) {
-            throw new DamagedFileException(path, "it does not match its checksum in " + checksum());
+            throw new FileDamageException(path, "it does not match its checksum in " + checksum());
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.raft.member;
 
 import io.leasehold.raft.member.SegmentFile.Rest;
 import io.leasehold.raft.protocol.Command;
+import io.leasehold.raft.protocol.Entry;
 import io.leasehold.raft.protocol.SnapshotHeader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -79,7 +80,7 @@ final class StoredLog {
     /**
      * Reads every byte that the library will use.
      *
-     * @throws DamagedFileException naming the first file that is damaged
+     * @throws FileDamageException naming the first file that is damaged
      */
     static StoredLog check(Layout layout, Checkpoints checkpoints) throws IOException {
         StoredLog log = new StoredLog(layout, checkpoints);
@@ -154,7 +155,7 @@ final class StoredLog {
             if (segment.first() > next && segment.first() <= snapshot + 1) { // their deletion was interrupted
                 segments.subList(0, i).forEach(older -> repairs.add(() -> Files.deleteIfExists(older.path())));
             } else if (segment.first() != next) {
-                throw new DamagedFileException(
+                throw new FileDamageException(
                         segment.path(),
                         "it begins with entry " + segment.first()
                                 + ", but the snapshot and the log before it end with entry "
@@ -164,7 +165,7 @@ final class StoredLog {
                     segment, i + 1 < segments.size() ? segments.get(i + 1).first() : NONE);
         }
         if (last.getIndex() < checkpoints.committed()) {
-            throw new DamagedFileException(
+            throw new FileDamageException(
                     segments.isEmpty()
                             ? layout.segments()
                             : segments.get(segments.size() - 1).path(),
@@ -180,7 +181,7 @@ final class StoredLog {
         long next = segment.first();
         for (LogEntryProto entry : file.entries()) {
             if (entry.getIndex() != next) {
-                throw new DamagedFileException(
+                throw new FileDamageException(
                         segment.path(), "it has entry " + entry.getIndex() + " in the place of entry " + next);
             }
             if (!segment.isOpen() && next > segment.last()) {
@@ -194,10 +195,10 @@ final class StoredLog {
                 && segment.isOpen()
                 && (rest == Rest.CUT || (rest == Rest.HOLE && checkpoints.committed() >= 0));
         if (rest == Rest.NOTHING && next <= segment.last() && next < following) {
-            throw new DamagedFileException(segment.path(), "its entries from " + next + " on are missing");
+            throw new FileDamageException(segment.path(), "its entries from " + next + " on are missing");
         }
         if (rest != Rest.NOTHING && !isTorn) {
-            throw new DamagedFileException(
+            throw new FileDamageException(
                     segment.path(), "entry " + next + " at byte " + file.end() + " does not match its checksum");
         }
         trim(segment, file, next, isNewest && segment.isOpen());
@@ -210,11 +211,17 @@ final class StoredLog {
         }
         if (entry.getIndex() > last.getIndex()) {
             last = TermIndex.valueOf(entry);
-            RatisStateMachine.commands(entry).stream()
+            commands(entry).stream()
                     .filter(Command::hasEnlist)
                     .map(Command::getEnlist)
                     .forEach(claim -> disks.merge(claim.getMember(), claim.getDisk(), Identity::afterClaim));
         }
+    }
+
+    /** Parses the commands of an entry. There are none if the entry is the library's own. */
+    static List<Command> commands(LogEntryProto logged) throws IOException {
+        return Entry.parseFrom(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())
+                .getCommandsList();
     }
 
     /** Leaves only the sound entries in a file, and gives it the name that fits them. */

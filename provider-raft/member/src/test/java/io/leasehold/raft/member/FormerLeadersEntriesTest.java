@@ -72,7 +72,7 @@ class FormerLeadersEntriesTest {
 
     /** Each member leads the Raft term of its number. {@code initializing} stands for the follower's vote, without which an empty disk takes no entry. */
     private AppendEntriesRequestProto.Builder from(int leader) {
-        RaftGroupId id = RaftGroupId.valueOf(Layout.of(group.config(3)).group());
+        RaftGroupId id = RaftGroupId.valueOf(Layout.of(group.settings(3)).group());
         return AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setRequestorId(RaftPeerId.valueOf("n" + leader).toByteString())

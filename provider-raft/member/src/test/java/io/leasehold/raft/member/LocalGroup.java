@@ -53,6 +53,14 @@ final class LocalGroup implements AutoCloseable {
         return RaftNodeConfig.of(values);
     }
 
+    MemberSettings settings(int number) {
+        return config(number).memberSettings();
+    }
+
+    Consensus consensus(int number) {
+        return node(number).consensus();
+    }
+
     RaftLeaseNode node(int number) {
         return nodes.get(number);
     }

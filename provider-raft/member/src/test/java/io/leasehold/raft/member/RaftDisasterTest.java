@@ -134,7 +134,7 @@ class RaftDisasterTest {
 
     private void flip(Node node) throws Exception {
         node.process().kill();
-        Layout layout = Layout.of(node.config());
+        Layout layout = Layout.of(node.config().memberSettings());
         List<Path> files = new ArrayList<>(LogFiles.in(layout.storage()));
         SnapshotFile.in(layout.snapshots()).stream()
                 .limit(1)

@@ -510,7 +510,7 @@ class RaftLeaseNodeTest {
     @Test
     void aMemberThatCannotLookAfterItsLibraryIsDead() throws Exception {
         List<RaftMember> members = Ports.members(1);
-        RaftNodeConfig config = config(members.get(0), members, Map.of());
+        MemberSettings settings = config(members.get(0), members, Map.of()).memberSettings();
         LeaseClock clock = LeaseClock.system();
         RecordTable table = new RecordTable(clock);
         Runnable failing = () -> {
@@ -519,10 +519,10 @@ class RaftLeaseNodeTest {
             }
         };
         try (Expiries expiries = new Expiries(table, clock, ExpiryIndex::create, command -> new CompletableFuture<>());
-                DataDirectory data = new DataDirectory(config);
-                Connections connections = new Connections(config);
+                DataDirectory data = new DataDirectory(settings);
+                Connections connections = new Connections(settings);
                 Consensus consensus = new Consensus(
-                        config, data.identity(), table, expiries, new Peers("n1", connections), failing)) {
+                        settings, data.identity(), table, expiries, new Peers("n1", connections), failing)) {
             consensus.start();
             await().atMost(TIMEOUT).until(() -> consensus.dead().equals(Optional.of("no thread is left")));
         }

@@ -90,7 +90,7 @@ class RaftRepairTest {
             group.awaitReady(number);
             group.node(number).consensus().snapshot().get();
         }
-        Layout layout = Layout.of(group.config(3));
+        Layout layout = Layout.of(group.settings(3));
         group.stop(3);
         Path snapshot = SnapshotFile.in(layout.snapshots()).get(0).path();
         LogFiles.flip(snapshot, Files.size(snapshot) - 20, 1);

@@ -51,8 +51,8 @@ class StoredLogTest {
             group.grant("orders");
             lastToken = group.grant("orders");
             // each start adds an entry in the background, which may come after the grants
-            await().atMost(LocalGroup.TIMEOUT).until(group.node(1).consensus().admission()::hasEnlisted);
-            long end = group.node(1).consensus().division().getRaftLog().getNextIndex() - 1;
+            await().atMost(LocalGroup.TIMEOUT).until(group.consensus(1).admission()::hasEnlisted);
+            long end = group.consensus(1).division().getRaftLog().getNextIndex() - 1;
             await().atMost(LocalGroup.TIMEOUT)
                     .until(() -> CheckedFile.readUnchecked(original.resolve("committed"))
                             .getOrDefault("index", "")
@@ -64,7 +64,7 @@ class StoredLogTest {
     void copy(@TempDir Path directory) throws IOException {
         group = new LocalGroup(directory, 1, Map.of());
         LogFiles.copy(original, group.data(1));
-        layout = Layout.of(group.config(1));
+        layout = Layout.of(group.settings(1));
         newest = LogFiles.newest(layout.directory());
         last = check();
     }
@@ -75,7 +75,7 @@ class StoredLogTest {
     }
 
     private TermIndex check() throws IOException {
-        Identity.read(layout.identity(), group.config(1));
+        Identity.read(layout.identity(), group.settings(1));
         return StoredLog.check(layout, new Checkpoints(layout)).last();
     }
 
@@ -117,7 +117,7 @@ class StoredLogTest {
                             .as("byte %d of %s, seed %d", at, file, SEED)
                             .isEqualTo(last);
                     assertThat(file).as("only the end of a checksum is mended").hasBinaryContent(sound);
-                } catch (DamagedFileException e) {
+                } catch (FileDamageException e) {
                     assertThat(e).hasMessageContaining(file.toString()).hasMessageContaining("leasehold raft restore");
                     assertThat(file).hasBinaryContent(damaged);
                 }
@@ -269,7 +269,10 @@ class StoredLogTest {
     @Test
     void aSingleMemberIsRecoveredFromWhatIsSound() throws Exception {
         LogFiles.flip(newest, 20, 3);
-        assertThatThrownBy(() -> group.start(1)).hasMessageContaining(newest.toString());
+        assertThatThrownBy(() -> group.start(1))
+                .isInstanceOf(DamagedFileException.class)
+                .hasNoCause()
+                .hasMessageContaining(newest.toString());
         assertThatThrownBy(() -> RaftRepair.restore(group.config(1), LocalGroup.TIMEOUT))
                 .hasMessageContaining("leasehold raft recover");
         assertThat(RaftRepair.recover(group.config(1))).contains(newest + " is damaged");
@@ -282,7 +285,7 @@ class StoredLogTest {
         group.startReady(1);
         FileUtils.deleteFully(layout.snapshots());
         Files.createFile(layout.snapshots());
-        var unused = group.node(1).consensus().snapshot();
+        var unused = group.consensus(1).snapshot();
         await().atMost(LocalGroup.TIMEOUT).until(group.node(1)::isClosed);
         assertThat(group.node(1).status())
                 .contains("its snapshot cannot be written", layout.snapshots().toString());
