@@ -1,5 +1,7 @@
 package io.leasehold.raft.member;
 
+import io.leasehold.raft.member.internal.storage.FileDamageException;
+
 /** A file of a member is not what the member has written. The message names it. {@link RaftRepair} mends the member. */
 public final class DamagedFileException extends IllegalStateException {
 

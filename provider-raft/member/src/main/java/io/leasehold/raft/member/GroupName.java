@@ -1,5 +1,7 @@
 package io.leasehold.raft.member;
 
+import io.leasehold.raft.member.internal.base.SettingsFile;
+import io.leasehold.raft.member.internal.storage.CheckedFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

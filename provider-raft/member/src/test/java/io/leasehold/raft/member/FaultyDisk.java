@@ -3,6 +3,8 @@ package io.leasehold.raft.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.raft.RaftMember;
+import io.leasehold.raft.member.internal.storage.Disk;
+import io.leasehold.raft.member.internal.storage.LogFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -7,6 +7,8 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.raft.RaftMember;
+import io.leasehold.raft.member.internal.base.MemberSettings;
+import io.leasehold.raft.member.internal.consensus.Consensus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,16 +19,16 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Members in this process, known by the numbers in their ids. */
-final class LocalGroup implements AutoCloseable {
+public final class LocalGroup implements AutoCloseable {
 
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final List<RaftMember> members;
     private final Map<String, String> settings;
     private final Map<Integer, RaftLeaseNode> nodes = new HashMap<>();
 
-    LocalGroup(Path directory, int size, Map<String, String> settings) {
+    public LocalGroup(Path directory, int size, Map<String, String> settings) {
         this.directory = directory;
         this.members = Ports.members(size);
         this.settings = new HashMap<>(settings);
@@ -37,15 +39,15 @@ final class LocalGroup implements AutoCloseable {
         settings.put(name, value);
     }
 
-    RaftMember member(int number) {
+    public RaftMember member(int number) {
         return members.get(number - 1);
     }
 
-    Path data(int number) {
+    public Path data(int number) {
         return directory.resolve("n" + number);
     }
 
-    RaftNodeConfig config(int number) {
+    public RaftNodeConfig config(int number) {
         Map<String, String> values = new HashMap<>(settings);
         values.put("id", "n" + number);
         values.put("peers", members.stream().map(RaftMember::toString).collect(Collectors.joining(",")));
@@ -53,19 +55,19 @@ final class LocalGroup implements AutoCloseable {
         return RaftNodeConfig.of(values);
     }
 
-    MemberSettings settings(int number) {
+    public MemberSettings settings(int number) {
         return config(number).memberSettings();
     }
 
-    Consensus consensus(int number) {
+    public Consensus consensus(int number) {
         return node(number).consensus();
     }
 
-    RaftLeaseNode node(int number) {
+    public RaftLeaseNode node(int number) {
         return nodes.get(number);
     }
 
-    void start(int... numbers) throws IOException {
+    public void start(int... numbers) throws IOException {
         for (int number : numbers) {
             nodes.put(number, RaftLeaseNode.start(config(number)));
         }
@@ -77,12 +79,12 @@ final class LocalGroup implements AutoCloseable {
         }
     }
 
-    void startReady(int... numbers) throws IOException, InterruptedException {
+    public void startReady(int... numbers) throws IOException, InterruptedException {
         start(numbers);
         awaitReady(numbers);
     }
 
-    void stop(int... numbers) {
+    public void stop(int... numbers) {
         for (int number : numbers) {
             nodes.remove(number).close();
         }
@@ -107,7 +109,7 @@ final class LocalGroup implements AutoCloseable {
     }
 
     /** Acquires a key with a new client, and releases it. */
-    FencingToken grant(String key) throws InterruptedException {
+    public FencingToken grant(String key) throws InterruptedException {
         try (LeaseClient client = LeaseClient.open(uri() + "?connect-timeout=60s");
                 Lease lease = client.acquire(LeaseSpec.of(key).ttl(Duration.ofSeconds(5)), TIMEOUT)) {
             return lease.token();

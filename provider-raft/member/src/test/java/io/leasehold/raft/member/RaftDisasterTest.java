@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.raft.member.Cluster.Node;
+import io.leasehold.raft.member.internal.storage.Layout;
+import io.leasehold.raft.member.internal.storage.LogFiles;
+import io.leasehold.raft.member.internal.storage.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,0 +1,104 @@
+package io.leasehold.raft.member.internal.consensus;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.leasehold.raft.protocol.Letter;
+import io.leasehold.raft.protocol.MemberGrpc;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+
+/** Sends letters to one follower, which answers them in their order. One thread at a time uses it. After a failure, it is useless. */
+final class AppendSender {
+
+    private static final int UNDER_WAY_ON_A_STREAM = 4;
+
+    private final ManagedChannel connection;
+    private final boolean isStream;
+    private final Queue<CompletableFuture<Letter>> unanswered = new ConcurrentLinkedQueue<>();
+    private volatile @Nullable ClientCall<Letter, Letter> call;
+    private volatile @Nullable Status failure;
+
+    /** @param isStream false for members of 1a1d4582, which take one letter per call */
+    AppendSender(ManagedChannel connection, boolean isStream) {
+        this.connection = connection;
+        this.isStream = isStream;
+    }
+
+    /** How many letters may be unanswered. */
+    int window() {
+        return isStream ? UNDER_WAY_ON_A_STREAM : 1;
+    }
+
+    /** Does not block. A thread of the network completes the answer. */
+    CompletableFuture<Letter> send(Letter letter) {
+        CompletableFuture<Letter> answer = new CompletableFuture<>();
+        unanswered.add(answer);
+        ClientCall<Letter, Letter> used = call;
+        if (used == null || !isStream) {
+            used = start(isStream ? MemberGrpc.getAppendsMethod() : MemberGrpc.getConsensusMethod());
+            call = used;
+        }
+        used.sendMessage(letter);
+        if (!isStream) {
+            used.halfClose();
+        }
+        failUnanswered();
+        return answer;
+    }
+
+    private ClientCall<Letter, Letter> start(MethodDescriptor<Letter, Letter> method) {
+        Context ofCaller = Context.ROOT.attach(); // or the call would end with the request that this thread serves
+        try {
+            ClientCall<Letter, Letter> started = connection.newCall(method, CallOptions.DEFAULT);
+            started.start(new Answers(), new Metadata());
+            started.request(2 * UNDER_WAY_ON_A_STREAM);
+            return started;
+        } finally {
+            Context.ROOT.detach(ofCaller);
+        }
+    }
+
+    private final class Answers extends ClientCall.Listener<Letter> {
+        @Override
+        public void onMessage(Letter letter) {
+            CompletableFuture<Letter> answer = unanswered.poll();
+            if (answer != null) {
+                answer.complete(letter);
+            }
+            ClientCall<Letter, Letter> open = call;
+            if (isStream && open != null) {
+                open.request(1);
+            }
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            if (isStream || !status.isOk()) {
+                failure = status;
+                failUnanswered();
+            }
+        }
+    }
+
+    private void failUnanswered() {
+        Status status = failure;
+        if (status != null) {
+            for (var answer = unanswered.poll(); answer != null; answer = unanswered.poll()) {
+                answer.completeExceptionally(status.asRuntimeException());
+            }
+        }
+    }
+
+    void close() {
+        if (call != null) {
+            call.cancel("the leader needs no answer any more", null);
+        }
+    }
+}

@@ -1,0 +1,17 @@
+package io.leasehold.raft.member.internal.consensus;
+
+import org.jspecify.annotations.Nullable;
+
+/** A command is not in the log and never will be: surely nothing changed. */
+public final class NotProposedException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    public NotProposedException(String message) {
+        this(message, null);
+    }
+
+    public NotProposedException(String message, @Nullable Throwable cause) {
+        super(message, cause);
+    }
+}
