@@ -53,7 +53,7 @@
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>
     </dependency>
-    <!-- Without an implementation of its metrics, the library's server does not start. -->
+    <!-- Without an implementation of its metrics, the Ratis server does not start. -->
     <dependency>
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-metrics-default</artifactId>

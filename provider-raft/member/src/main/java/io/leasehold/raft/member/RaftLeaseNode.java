@@ -263,7 +263,7 @@ public final class RaftLeaseNode implements AutoCloseable {
         changed();
     }
 
-    /** Listeners are never called by a thread of the consensus library. */
+    /** Listeners are never called by a thread of Ratis. */
     private void changed() {
         listeners.forEach(listener -> events.execute(() -> {
             try {

@@ -84,7 +84,7 @@ class RaftRepairTest {
     @Test
     void aMemberWithADamagedSnapshotIsRefusedAndCatchesUpByTheLeadersSnapshot() throws Exception {
         FencingToken before = group.grant("orders");
-        group.transfer(group.leader() % 3 + 1); // the library purges only files that are closed
+        group.transfer(group.leader() % 3 + 1); // Ratis purges only files that are closed
         for (int i = 0; i < 300; i++) { // and no fewer entries
             group.node(1).group().awaitLeader(TIMEOUT);
         }

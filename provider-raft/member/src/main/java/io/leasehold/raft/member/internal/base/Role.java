@@ -25,10 +25,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller may do. Each role may do everything that the one before it may.
+ * Authenticates callers, and decides what each may do. Each role may do everything that the one before it may.
  *
- * <p>With TLS, the common name of the caller's certificate says the role: {@code client}, or {@code client.} and any name. Without TLS, the secret
- * says it that the caller shows.
+ * <p>With TLS, the common name of the caller's certificate gives the role: {@code client}, or {@code client.} and any name. Without TLS, the secret
+ * that the caller presents gives it.
  */
 public enum Role {
     /** Reads and watches records, and asks members how they are. */
@@ -55,7 +55,7 @@ public enum Role {
         }
     }
 
-    /** The least that a caller of a method needs. What a command needs beyond it, the service decides. */
+    /** The minimum role that a caller of a method needs. What a command needs beyond it, the service decides. */
     private static Role neededFor(String method) {
         return switch (method) {
             case "Operate" -> OPERATOR;

@@ -12,7 +12,7 @@ import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A file of {@code name=value} lines, in the format of {@link Properties}. */
+/** Reads a file of {@code name=value} lines, in the format of {@link Properties}. */
 public final class SettingsFile {
 
     private static final Pattern QUOTED = Pattern.compile("([\"'])(.*?)\\1(?:\\s+#.*)?");

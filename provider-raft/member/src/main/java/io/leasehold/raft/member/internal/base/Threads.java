@@ -7,7 +7,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The threads of a member. None of them keeps the JVM alive. */
+/** Creates the threads of a member. None of them keeps the JVM alive. */
 public final class Threads {
 
     private Threads() {}

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides how far this member takes part. A disk that forgot votes or entries would let the group lose what it has acknowledged, and an empty
+ * Decides when this member may vote and append. A disk that lost votes or entries would let the group lose what it has acknowledged, and an empty
  * disk looks the same whether it is new or wiped. So a member with an empty disk neither votes nor acknowledges entries, with three exceptions:
  *
  * <ul>
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class Admission {
 
     private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
-    private static final Duration LONGEST_ENLISTING = Duration.ofSeconds(5);
+    private static final Duration MAX_ENLIST_TIME = Duration.ofSeconds(5);
     private static final long PAUSE_MILLIS = 200;
 
     private final MemberSettings settings;
@@ -55,7 +55,7 @@ public final class Admission {
     /** An older leader may have been replaced with the help of a vote that this member has forgotten. */
     private volatile long enlistedInTerm = Long.MAX_VALUE;
 
-    /** A letter comes from a member that a recovery has left behind. */
+    /** A message comes from a member that a recovery has left behind. */
     public static final class LeftBehindException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -166,7 +166,7 @@ public final class Admission {
     }
 
     /**
-     * Checks the recovery that a letter names.
+     * Checks the recovery that a message names.
      *
      * @throws IllegalStateException if this member is the one that is left behind
      */
@@ -264,7 +264,7 @@ public final class Admission {
     /**
      * Tells the group which disk this member has, as soon as there is a leader.
      *
-     * @param refused is told if the group knows another disk
+     * @param refused is notified if the group knows another disk
      * @return gives up
      */
     public AutoCloseable enlist(RaftGroup group, Consumer<IllegalStateException> refused) {
@@ -280,7 +280,7 @@ public final class Admission {
     private void enlistUntilDone(RaftGroup group, Consumer<IllegalStateException> refused) throws InterruptedException {
         while (true) {
             try {
-                Answer answer = claim(group, identity, LONGEST_ENLISTING);
+                Answer answer = claim(group, identity, MAX_ENLIST_TIME);
                 if (isThisOrFormer(answer.getDisk())) {
                     enlistedInTerm = answer.getRaftTerm();
                 } else {

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Sends letters to one follower, which answers them in their order. One thread at a time uses it. After a failure, it is useless. */
+/** Sends messages to one follower, which answers them in their order. One thread at a time uses it. After a failure, it is useless. */
 final class AppendSender {
 
     private static final int UNDER_WAY_ON_A_STREAM = 4;
@@ -25,19 +25,19 @@ final class AppendSender {
     private volatile @Nullable ClientCall<Letter, Letter> call;
     private volatile @Nullable Status failure;
 
-    /** @param isStream false for members of 1a1d4582, which take one letter per call */
+    /** @param isStream false for members of 1a1d4582, which take one message per call */
     AppendSender(ManagedChannel connection, boolean isStream) {
         this.connection = connection;
         this.isStream = isStream;
     }
 
-    /** How many letters may be unanswered. */
+    /** How many messages may be unanswered. */
     int window() {
         return isStream ? UNDER_WAY_ON_A_STREAM : 1;
     }
 
     /** Does not block. A thread of the network completes the answer. */
-    CompletableFuture<Letter> send(Letter letter) {
+    CompletableFuture<Letter> send(Letter message) {
         CompletableFuture<Letter> answer = new CompletableFuture<>();
         unanswered.add(answer);
         ClientCall<Letter, Letter> used = call;
@@ -45,7 +45,7 @@ final class AppendSender {
             used = start(isStream ? MemberGrpc.getAppendsMethod() : MemberGrpc.getConsensusMethod());
             call = used;
         }
-        used.sendMessage(letter);
+        used.sendMessage(message);
         if (!isStream) {
             used.halfClose();
         }
@@ -67,10 +67,10 @@ final class AppendSender {
 
     private final class Answers extends ClientCall.Listener<Letter> {
         @Override
-        public void onMessage(Letter letter) {
+        public void onMessage(Letter message) {
             CompletableFuture<Letter> answer = unanswered.poll();
             if (answer != null) {
-                answer.complete(letter);
+                answer.complete(message);
             }
             ClientCall<Letter, Letter> open = call;
             if (isStream && open != null) {

@@ -24,10 +24,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** How a member reaches the others, and how they, clients and this process reach it. */
+/** Opens a member's gRPC channels to the other members, and runs the servers by which they, clients and this process reach it. */
 public final class Connections implements AutoCloseable {
 
-    private static final int LARGEST_REQUEST = 4 << 20;
+    private static final int MAX_REQUEST_BYTES = 4 << 20;
 
     private final MemberSettings settings;
     private final RaftGroup.Channels channels;
@@ -55,7 +55,7 @@ public final class Connections implements AutoCloseable {
         NettyServerBuilder network = NettyServerBuilder.forAddress(
                         settings.listenAddress().get())
                 .addTransportFilter(connectionFilter)
-                .maxInboundMessageSize(LARGEST_REQUEST)
+                .maxInboundMessageSize(MAX_REQUEST_BYTES)
                 .permitKeepAliveTime(Access.SHORTEST_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // a client that vanished leaves no connection behind
@@ -96,7 +96,7 @@ public final class Connections implements AutoCloseable {
         return toMembers.computeIfAbsent(address, channels::open);
     }
 
-    /** After a failure, gRPC would wait up to two minutes before it looks whether the member is back. */
+    /** After a failure, gRPC would wait up to two minutes before it checks whether the member is back. */
     void failed(String address) {
         to(address).resetConnectBackoff();
     }

@@ -75,27 +75,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The consensus library, as this member uses it: a log that a majority keeps on disk, and a say in who leads and who belongs to the group.
+ * Runs this member's Ratis server: it submits commands to the replicated log, and reports and changes the leader and the membership.
  *
- * <p>The library closes itself for good after a long pause of the JVM; then this starts a new one on the same directory. After an error of
- * the disk, or if the library closes itself again and again, the member stays dead and says why.
+ * <p>Ratis closes itself for good after a long pause of the JVM; then this starts a new server on the same directory. After an error of
+ * the disk, or if Ratis closes itself again and again, the member stays dead and says why.
  *
- * <p>What the futures of this class do next must not block: the library may complete them while it holds its locks.
+ * <p>What the futures of this class do next must not block: Ratis may complete them while it holds its locks.
  */
 public final class Consensus implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Consensus.class);
-    private static final Duration LONGEST_CLOSE = Duration.ofSeconds(10);
-    private static final Duration LONGEST_SNAPSHOT = Duration.ofMinutes(10);
-    private static final long LOOK_EVERY_MILLIS = 200;
+    private static final Duration MAX_CLOSE_TIME = Duration.ofSeconds(10);
+    private static final Duration MAX_SNAPSHOT_TIME = Duration.ofMinutes(10);
+    private static final long POLL_MILLIS = 200;
 
     /** A start applies the log since the last snapshot while its JVM is still slow. So bytes count as well as entries. */
     private static final long USUAL_ENTRY_BYTES = 250;
 
     private static final long SHORT_LOG_BYTES = 1 << 20;
 
-    /** A library that closes itself more often in {@link #RESTART_PERIOD} has a fault that a restart does not mend. */
-    private static final int MOST_RESTARTS = 5;
+    /** A Ratis server that closes itself more often in {@link #RESTART_PERIOD} has a fault that a restart does not fix. */
+    private static final int MAX_RESTARTS = 5;
 
     private static final Duration RESTART_PERIOD = Duration.ofMinutes(5);
 
@@ -118,11 +118,11 @@ public final class Consensus implements AutoCloseable {
     private final Set<String> everVoters = ConcurrentHashMap.newKeySet();
     private final List<Timestamp> restarts = new ArrayList<>();
     private CompletableFuture<?> ownSnapshot = CompletableFuture.completedFuture(null); // only for the keeper
-    private volatile Library library;
+    private volatile Ratis ratis;
     private volatile Voters voters = new Voters(null, List.of());
 
-    /** A server of the library, its part for this group, and what brings it commands and letters. */
-    private record Library(
+    /** A Ratis server, its part for this group, and what brings it commands and messages. */
+    private record Ratis(
             RaftServer server,
             RaftServer.Division division,
             RatisStateMachine state,
@@ -134,7 +134,7 @@ public final class Consensus implements AutoCloseable {
     /**
      * Checks the directory, and asks the other members whether it has lost something. Does not take part yet.
      *
-     * @param onChange runs when the leader or the members may have changed. As the library does not tell that there is no leader, it also runs
+     * @param onChange runs when the leader or the members may have changed. As Ratis does not report that there is no leader, it also runs
      *     several times a second
      * @throws IllegalStateException if the directory is damaged or has lost something
      */
@@ -158,10 +158,10 @@ public final class Consensus implements AutoCloseable {
         this.onChange = onChange;
         this.group = RaftGroupId.valueOf(layout.group());
         this.self = RaftPeerId.valueOf(settings.self().id());
-        this.library = open();
+        this.ratis = open();
     }
 
-    private Library open() throws IOException {
+    private Ratis open() throws IOException {
         RatisStateMachine state = new RatisStateMachine(layout, table, this);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(self)
@@ -173,7 +173,7 @@ public final class Consensus implements AutoCloseable {
                 .build();
         RaftServer.Division division = server.getDivision(group);
         FirstGrants firstGrants = new FirstGrants(table::version);
-        return new Library(
+        return new Ratis(
                 server,
                 division,
                 state,
@@ -196,14 +196,13 @@ public final class Consensus implements AutoCloseable {
     public void start() throws IOException {
         startServer();
         long snapshotInterval = settings.snapshotInterval().toMillis();
-        Future<?> unused =
-                keeper.scheduleWithFixedDelay(this::keepRunning, LOOK_EVERY_MILLIS, LOOK_EVERY_MILLIS, MILLISECONDS);
+        Future<?> unused = keeper.scheduleWithFixedDelay(this::keepRunning, POLL_MILLIS, POLL_MILLIS, MILLISECONDS);
         unused = keeper.scheduleWithFixedDelay(this::writeSnapshot, snapshotInterval, snapshotInterval, MILLISECONDS);
     }
 
     private void startServer() throws IOException {
         try {
-            library.server().start();
+            ratis.server().start();
         } catch (IOException | RuntimeException e) {
             Throwable reason = JavaUtils.unwrapCompletionException(e);
             throw new IOException("member " + self + " cannot start: " + reason.getMessage(), reason);
@@ -213,7 +212,7 @@ public final class Consensus implements AutoCloseable {
         Disk.sync(layout.directory());
     }
 
-    /** The executor would not tell of an exception, and never call this again. */
+    /** The executor would not report an exception, and never call this again. */
     private void keepRunning() {
         try {
             onChange.run();
@@ -225,7 +224,7 @@ public final class Consensus implements AutoCloseable {
                 RaftLog log = division().getRaftLog();
                 long committed = log.getLastCommittedIndex(); // first: a new leader may truncate what is only fsynced
                 checkpoints.saveCommitted(Math.min(committed, log.getFlushIndex()));
-                if (library.state()
+                if (ratis.state()
                         .hasLogLongerThan(Math.max(SHORT_LOG_BYTES, USUAL_ENTRY_BYTES * settings.snapshotEvery()))) {
                     writeSnapshot();
                 }
@@ -238,15 +237,15 @@ public final class Consensus implements AutoCloseable {
     }
 
     private boolean isAlive() {
-        return library.server().getLifeCycleState() == LifeCycle.State.RUNNING
-                && library.division().getInfo().isAlive();
+        return ratis.server().getLifeCycleState() == LifeCycle.State.RUNNING
+                && ratis.division().getInfo().isAlive();
     }
 
     private void startAgain() throws IOException {
         requireNotRemoved();
         restarts.removeIf(restart -> restart.elapsedTimeMs() > RESTART_PERIOD.toMillis());
         restarts.add(Timestamp.currentTime());
-        if (restarts.size() > MOST_RESTARTS) {
+        if (restarts.size() > MAX_RESTARTS) {
             throw new IllegalStateException("its consensus library has closed itself " + restarts.size()
                     + " times within " + Durations.rounded(RESTART_PERIOD));
         }
@@ -255,14 +254,14 @@ public final class Consensus implements AutoCloseable {
                 self);
         closeServer();
         StoredLog unused = StoredLog.check(layout, checkpoints);
-        library = open();
+        ratis = open();
         startServer();
         if (dead.get() != null) {
             closeServer();
         }
     }
 
-    /** The library closes itself when it is not among the members. It may also have caught up only to a time before it was added. */
+    /** Ratis closes itself when it is not among the members. It may also have caught up only to a time before it was added. */
     private void requireNotRemoved() {
         Set<RaftMember> known = new HashSet<>(voters());
         known.addAll(settings.peers());
@@ -276,7 +275,7 @@ public final class Consensus implements AutoCloseable {
         }
     }
 
-    /** The library counts entries only. A group with little traffic would keep its log for ever, and a busy one has hundreds of commands in each. */
+    /** Ratis counts entries only. A group with little traffic would keep its log for ever, and a busy one has hundreds of commands in each. */
     private void writeSnapshot() {
         if (dead.get() == null && ownSnapshot.isDone()) {
             ownSnapshot = snapshot().whenComplete((index, failure) -> {
@@ -325,7 +324,7 @@ public final class Consensus implements AutoCloseable {
                 division().getRaftStorage().getMetadataFile().getMetadata()));
     }
 
-    /** The library has renamed a snapshot of the leader into place. */
+    /** Ratis has renamed a snapshot of the leader into place. */
     void saveSnapshot() throws IOException {
         orFail(() -> Disk.sync(layout.ofGroup()));
         saveVote();
@@ -347,7 +346,7 @@ public final class Consensus implements AutoCloseable {
         return Optional.ofNullable(dead.get());
     }
 
-    /** The library tells whether this member leads, and has applied an entry of its own term. */
+    /** Ratis reports whether this member leads, and has applied an entry of its own term. */
     void leads(boolean now) {
         try {
             if (now) {
@@ -360,12 +359,12 @@ public final class Consensus implements AutoCloseable {
         onChange.run();
     }
 
-    /** The library tells of another leader. */
+    /** Ratis reports another leader. */
     void changed() {
         onChange.run();
     }
 
-    /** The library has stored an entry that names the members. */
+    /** Ratis has stored an entry that names the members. */
     void configured(LogEntryProto entry) {
         entry.getConfigurationEntry()
                 .getPeersList()
@@ -384,7 +383,7 @@ public final class Consensus implements AutoCloseable {
     }
 
     public Inbox inbox() {
-        return library.inbox();
+        return ratis.inbox();
     }
 
     public Admission admission() {
@@ -393,7 +392,7 @@ public final class Consensus implements AutoCloseable {
 
     /** Carries out a command if this member leads, as {@link GroupCommit#submit} says. */
     public CompletableFuture<Answer> submit(Command command) {
-        return library.commit().submit(command);
+        return ratis.commit().submit(command);
     }
 
     private CompletableFuture<List<Answer>> propose(Entry asked, FirstGrants firstGrants, RaftServer.Division to) {
@@ -449,7 +448,7 @@ public final class Consensus implements AutoCloseable {
     public CompletableFuture<?> transfer(String to, Duration timeout) {
         TransferLeadershipRequest request = new TransferLeadershipRequest(
                 client, self, group, calls.incrementAndGet(), RaftPeerId.valueOf(to), timeout.toMillis());
-        return succeeded(() -> library.server().transferLeadershipAsync(request));
+        return succeeded(() -> ratis.server().transferLeadershipAsync(request));
     }
 
     /** Sets the members that vote, unless somebody has changed them meanwhile. New ones get the log first. */
@@ -461,29 +460,29 @@ public final class Consensus implements AutoCloseable {
                 .build();
         SetConfigurationRequest request =
                 new SetConfigurationRequest(client, self, group, calls.incrementAndGet(), arguments);
-        return succeeded(() -> library.server().setConfigurationAsync(request));
+        return succeeded(() -> ratis.server().setConfigurationAsync(request));
     }
 
     /** Writes a snapshot and drops the log before it. Completes with the index of its newest entry. */
     public CompletableFuture<Long> snapshot() {
         return askForSnapshot()
-                .thenCompose(begun -> library.state().snapshotWritten())
+                .thenCompose(begun -> ratis.state().snapshotWritten())
                 .thenComposeAsync(index -> askForSnapshot().thenApply(dropped -> index));
     }
 
     private CompletableFuture<RaftClientReply> askForSnapshot() {
         SnapshotManagementRequest request = SnapshotManagementRequest.newCreate(
-                client, self, group, calls.incrementAndGet(), LONGEST_SNAPSHOT.toMillis());
-        return succeeded(() -> library.server().snapshotManagementAsync(request));
+                client, self, group, calls.incrementAndGet(), MAX_SNAPSHOT_TIME.toMillis());
+        return succeeded(() -> ratis.server().snapshotManagementAsync(request));
     }
 
-    /** What the library knows of this group. */
+    /** What Ratis knows of this group. */
     public RaftServer.Division division() {
-        return library.division();
+        return ratis.division();
     }
 
     public RatisStateMachine state() {
-        return library.state();
+        return ratis.state();
     }
 
     /** Whether this member leads and has applied an entry of its own term. */
@@ -499,7 +498,7 @@ public final class Consensus implements AutoCloseable {
                 .filter(id -> !id.isEmpty());
     }
 
-    /** Each answer to a client names them, so they are read from the library only when they have changed. */
+    /** Each answer to a client names them, so they are read from Ratis only when they have changed. */
     public List<RaftMember> voters() {
         RaftConfiguration present = division().getRaftConf();
         Voters known = voters;
@@ -524,7 +523,7 @@ public final class Consensus implements AutoCloseable {
     public record Follower(String id, TermIndex acknowledged, long behind, Duration silence) {}
 
     /**
-     * The other members; empty unless this one leads. The library tells ids and indexes apart, in one order; in between, a member may have come
+     * The other members; empty unless this one leads. Ratis reports ids and indexes separately, in the same order; in between, a member may have come
      * or gone.
      */
     public List<Follower> followers() {
@@ -554,27 +553,27 @@ public final class Consensus implements AutoCloseable {
         return leader.getFollowerInfoList().stream().map(ServerRpcProto::getId).toList();
     }
 
-    /** The library waits for its threads without a limit: it does so on a thread of its own, and this waits for a while. */
+    /** Ratis waits for its threads without a limit: it does so on a thread of its own, and this waits for a while. */
     private void closeServer() {
-        Library closing = library;
+        Ratis closing = ratis;
         FutureTask<Void> ending = new FutureTask<>(() -> {
             closing.server().close();
-            // returns at once if the library has begun by itself
+            // returns at once if Ratis has begun by itself
             while (closing.server().getLifeCycleState() == LifeCycle.State.CLOSING
                     || closing.division().getInfo().getLifeCycleState() == LifeCycle.State.CLOSING) {
-                MILLISECONDS.sleep(LOOK_EVERY_MILLIS);
+                MILLISECONDS.sleep(POLL_MILLIS);
             }
             return null;
         });
         Threads.start("close", ending);
         try {
-            ending.get(LONGEST_CLOSE.toMillis(), MILLISECONDS);
+            ending.get(MAX_CLOSE_TIME.toMillis(), MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException(
                     "the consensus library of member " + self + " has not ended in order after "
-                            + Durations.rounded(LONGEST_CLOSE),
+                            + Durations.rounded(MAX_CLOSE_TIME),
                     e);
         }
     }
@@ -583,7 +582,7 @@ public final class Consensus implements AutoCloseable {
     public void close() {
         keeper.shutdown();
         try {
-            boolean unused = keeper.awaitTermination(1, MINUTES); // it may be starting the library
+            boolean unused = keeper.awaitTermination(1, MINUTES); // it may be starting Ratis
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

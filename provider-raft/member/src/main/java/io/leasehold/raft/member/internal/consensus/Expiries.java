@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says when the time of a record is over, while this member leads. A new leader counts every time from its beginning. So a change of the leader
+ * Proposes the expiry of each record whose TTL has passed, while this member leads. A new leader restarts all TTLs. So a change of the leader
  * delays an expiry, and never brings it forward.
  */
 public final class Expiries implements AutoCloseable, RecordTable.Listener {
@@ -30,7 +30,7 @@ public final class Expiries implements AutoCloseable, RecordTable.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Expiries.class);
     private static final int AT_ONCE = 1_000;
     private static final Duration AGAIN_AFTER = Duration.ofMillis(500);
-    private static final long LONGEST_WAIT = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LeaseClock clock;
     private final RecordTable table;
@@ -56,7 +56,7 @@ public final class Expiries implements AutoCloseable, RecordTable.Listener {
     }
 
     /**
-     * This member leads from now on, or does not any more. A leader is told of changes from here on, and its thread reads what was there before.
+     * This member leads from now on, or does not any more. A leader is notified of changes from here on, and its thread reads what was there before.
      */
     void lead(boolean now) {
         index = now ? indexes.get() : null;
@@ -100,9 +100,9 @@ public final class Expiries implements AutoCloseable, RecordTable.Listener {
             }
             present.pollExpired(clock.nanoTime(), AT_ONCE).forEach(expiry -> propose(present, expiry));
             OptionalLong earliest = present.earliest();
-            long wait = earliest.isEmpty() ? LONGEST_WAIT : earliest.getAsLong() - clock.nanoTime();
+            long wait = earliest.isEmpty() ? MAX_WAIT_NANOS : earliest.getAsLong() - clock.nanoTime();
             if (wait > 0) {
-                LockSupport.parkNanos(this, Math.min(wait, LONGEST_WAIT));
+                LockSupport.parkNanos(this, Math.min(wait, MAX_WAIT_NANOS));
             }
         }
     }

@@ -19,7 +19,7 @@ final class FirstGrants {
     private final ToLongFunction<String> versions;
     private final AtomicInteger writesUnderWay = new AtomicInteger();
 
-    /** The function tells the version of a key, as of the entries that were applied. */
+    /** The function returns the version of a key, as of the entries that were applied. */
     FirstGrants(ToLongFunction<String> versions) {
         this.versions = versions;
     }

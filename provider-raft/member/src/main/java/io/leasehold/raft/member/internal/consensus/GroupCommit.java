@@ -20,7 +20,7 @@ final class GroupCommit {
     static final int ENTRIES_UNDER_WAY = 2;
     static final int COMMANDS_PER_ENTRY = 512;
     static final int BYTES_PER_ENTRY = 512 * 1024;
-    static final int MOST_WAITING = 100_000;
+    static final int MAX_WAITING = 100_000;
 
     private final Function<Entry, CompletableFuture<List<Answer>>> propose;
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
@@ -42,10 +42,10 @@ final class GroupCommit {
      *     nobody knows. A command whose future is cancelled in time is not sent
      */
     CompletableFuture<Answer> submit(Command command) {
-        if (waiting.incrementAndGet() > MOST_WAITING) {
+        if (waiting.incrementAndGet() > MAX_WAITING) {
             waiting.decrementAndGet();
             return CompletableFuture.failedFuture(
-                    new NotProposedException("the leader is busy: " + MOST_WAITING + " commands wait for it"));
+                    new NotProposedException("the leader is busy: " + MAX_WAITING + " commands wait for it"));
         }
         Waiting next = new Waiting(command, new CompletableFuture<>());
         queue.add(next);

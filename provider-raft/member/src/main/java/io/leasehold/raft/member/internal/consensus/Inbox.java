@@ -15,11 +15,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.util.LifeCycle;
 
-/** Gives the letters of other members to the library, as far as {@link Admission} allows. It answers when the disk has what the answer promises. */
+/** Gives the messages of other members to Ratis, as far as {@link Admission} allows. It answers when the disk has what the answer promises. */
 public final class Inbox {
 
-    /** The library blocks when thousands of entries wait for the disk. */
-    private static final int MOST_ROUTINE_BYTES = 64 << 10;
+    /** Ratis blocks when thousands of entries wait for the disk. */
+    private static final int MAX_ROUTINE_BYTES = 64 << 10;
 
     private final Consensus consensus;
     private final Admission admission;
@@ -37,33 +37,33 @@ public final class Inbox {
     }
 
     /** Whether {@link #receive} will not block: a follower gets a few entries. */
-    public boolean isRoutine(Letter letter) {
+    public boolean isRoutine(Letter message) {
         DivisionInfo info = division.getInfo();
-        return letter.getKind() == Letter.Kind.APPEND
-                && letter.getContent().size() <= MOST_ROUTINE_BYTES
+        return message.getKind() == Letter.Kind.APPEND
+                && message.getContent().size() <= MAX_ROUTINE_BYTES
                 && info.getLifeCycleState() == LifeCycle.State.RUNNING
                 && info.isFollower()
                 && info.getLeaderId() != null;
     }
 
-    public CompletableFuture<Letter> receive(Letter letter) {
+    public CompletableFuture<Letter> receive(Letter message) {
         try {
             if (server.getLifeCycleState() != LifeCycle.State.RUNNING
                     || !division.getInfo().isAlive()
                     || consensus.dead().isPresent()) {
                 throw new IOException("member " + server.getId() + " starts or stops");
             }
-            requireRecovery(letter);
-            return answer(letter.getKind(), RatisTransport.content(letter))
-                    .thenApply(answer -> RatisTransport.letter(letter.getKind(), answer, admission.recovery()));
+            requireRecovery(message);
+            return answer(message.getKind(), RatisTransport.content(message))
+                    .thenApply(answer -> RatisTransport.wrap(message.getKind(), answer, admission.recovery()));
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    private void requireRecovery(Letter letter) throws IOException {
+    private void requireRecovery(Letter message) throws IOException {
         try {
-            admission.requireRecovery(letter.getRecovery());
+            admission.requireRecovery(message.getRecovery());
         } catch (IllegalStateException e) {
             consensus.fail(e);
             throw e;
@@ -85,7 +85,7 @@ public final class Inbox {
     }
 
     /**
-     * The library answers a heartbeat, or an entry that it gets twice, while earlier entries still wait for the disk. The leader would count those
+     * Ratis answers a heartbeat, or an entry that it gets twice, while earlier entries still wait for the disk. The leader would count those
      * as stored. So each answer waits for the one before it.
      */
     private synchronized CompletableFuture<? extends MessageLite> append(AppendEntriesRequestProto request)
@@ -100,7 +100,7 @@ public final class Inbox {
     }
 
     /**
-     * If a request names no entry before its own, the library commits one entry more than it has compared. That may be one of a former leader, which this
+     * If a request names no entry before its own, Ratis commits one entry more than it has compared. That may be one of a former leader, which this
      * member could then never replace.
      */
     private static AppendEntriesRequestProto committingOnlyWhatMatches(AppendEntriesRequestProto request) {
@@ -122,7 +122,7 @@ public final class Inbox {
         InstallSnapshotReplyProto reply = server.installSnapshot(request);
         if (request.getSnapshotChunk().getDone()) {
             consensus.saveSnapshot();
-            appended = CompletableFuture.completedFuture(null); // the library has dropped what waited for the disk
+            appended = CompletableFuture.completedFuture(null); // Ratis has dropped what waited for the disk
         }
         return reply;
     }

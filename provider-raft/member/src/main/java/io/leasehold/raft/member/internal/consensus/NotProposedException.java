@@ -2,7 +2,7 @@ package io.leasehold.raft.member.internal.consensus;
 
 import org.jspecify.annotations.Nullable;
 
-/** A command is not in the log and never will be: surely nothing changed. */
+/** Reports that a command is not in the log and never will be, so nothing has changed. */
 public final class NotProposedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

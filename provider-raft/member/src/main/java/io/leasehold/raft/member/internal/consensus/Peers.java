@@ -21,7 +21,10 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks other members, all at once. Each method blocks, and leaves out those that do not answer. */
+/**
+ * Asks the other members in parallel for their status, or for what they know of this member's disk. Each method blocks, and leaves out the
+ * members that do not answer.
+ */
 public record Peers(String self, Connections connections) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
@@ -37,7 +40,7 @@ public record Peers(String self, Connections connections) {
                 peer -> peer.vouch(VouchRequest.newBuilder().setMember(self).build()));
     }
 
-    /** What {@code RaftLeaseNode.status()} tells there. */
+    /** What {@code RaftLeaseNode.status()} returns there. */
     public Map<RaftMember, JsonNode> status(Collection<RaftMember> members) {
         Map<RaftMember, StatusAnswer> answers = ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()));
         Map<RaftMember, JsonNode> all = new LinkedHashMap<>();

@@ -12,10 +12,10 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Translates the settings of a member for the consensus library. */
+/** Translates the settings of a member for Ratis. */
 final class RatisSettings {
 
-    static final SizeInBytes LARGEST_ENTRY = SizeInBytes.valueOf("1MB");
+    static final SizeInBytes MAX_ENTRY_SIZE = SizeInBytes.valueOf("1MB");
 
     private RatisSettings() {}
 
@@ -23,23 +23,23 @@ final class RatisSettings {
         RaftProperties all = new RaftProperties();
         RaftConfigKeys.Rpc.setType(all, new RatisTransport.Type());
 
-        long least = settings.electionTimeout().toMillis();
-        RaftServerConfigKeys.Rpc.setTimeoutMin(all, TimeDuration.valueOf(least, MILLISECONDS));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(all, TimeDuration.valueOf(2 * least, MILLISECONDS));
+        long electionMillis = settings.electionTimeout().toMillis();
+        RaftServerConfigKeys.Rpc.setTimeoutMin(all, TimeDuration.valueOf(electionMillis, MILLISECONDS));
+        RaftServerConfigKeys.Rpc.setTimeoutMax(all, TimeDuration.valueOf(2 * electionMillis, MILLISECONDS));
         // This also limits how long a candidate waits for votes, and JVMs that have just started are slow. A single
         // member needs none.
-        long first = settings.initialMembers().size() == 1 ? least / 5 : least;
+        long first = settings.initialMembers().size() == 1 ? electionMillis / 5 : electionMillis;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(all, TimeDuration.valueOf(first, MILLISECONDS));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(all, TimeDuration.valueOf(2 * first, MILLISECONDS));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(all, TimeDuration.valueOf(10, SECONDS));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-                all, TimeDuration.valueOf(MemberSettings.STEP_DOWN_AFTER * least, MILLISECONDS));
+                all, TimeDuration.valueOf(MemberSettings.STEP_DOWN_AFTER * electionMillis, MILLISECONDS));
         // a member that is added must make progress in this time, also on a busy machine
         RaftServerConfigKeys.setStagingTimeout(all, TimeDuration.valueOf(10, SECONDS));
-        // after a longer pause of the JVM the library closes itself for good, and the member starts a new one
+        // after a longer pause of the JVM Ratis closes itself for good, and the member starts a new server
         RaftServerConfigKeys.setCloseThreshold(
                 all, TimeDuration.valueOf(settings.maxPause().toMillis(), MILLISECONDS));
-        // nobody sends an entry twice, so the library need not remember its answers
+        // nobody sends an entry twice, so Ratis need not remember its answers
         RaftServerConfigKeys.RetryCache.setExpiryTime(all, TimeDuration.valueOf(1, SECONDS));
 
         RaftServerConfigKeys.setStorageDir(
@@ -47,14 +47,14 @@ final class RatisSettings {
         RaftServerConfigKeys.setStorageFreeSpaceMin(all, SizeInBytes.valueOf("16MB"));
         RaftServerConfigKeys.Log.setSegmentSizeMax(all, SizeInBytes.valueOf("8MB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(all, SizeInBytes.valueOf("2MB"));
-        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(all, LARGEST_ENTRY);
-        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(all, LARGEST_ENTRY);
-        // an entry is forced to the disk before it is acknowledged
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(all, MAX_ENTRY_SIZE);
+        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(all, MAX_ENTRY_SIZE);
+        // an entry is fsynced before it is acknowledged
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(all, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(all, false);
         // Inbox keeps appends in order, without the hop to another thread
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(all, false);
-        // only the library's own reads need it, and it doubles the writes to the disk
+        // only Ratis's own reads need it, and it doubles the writes to the disk
         RaftServerConfigKeys.Log.setLogMetadataEnabled(all, false);
         RaftServerConfigKeys.Log.setCorruptionPolicy(all, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         // the others drop their logs although a member is down

@@ -100,14 +100,14 @@ public final class RatisStateMachine extends BaseStateMachine {
         getLifeCycle().startAndTransition(this::load, IOException.class);
     }
 
-    /** The library replaces the newest snapshot by one of the leader. If this stayed RUNNING, its thread would end. */
+    /** Ratis replaces the newest snapshot by one of the leader. If this stayed RUNNING, its thread would end. */
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
         stopWriting();
         getLifeCycle().transition(LifeCycle.State.PAUSED);
         try {
-            // the library has not fsynced the new snapshot, and deletes the log next
+            // Ratis has not fsynced the new snapshot, and deletes the log next
             consensus.orFail(() -> Disk.syncAll(layout.arriving()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -128,7 +128,7 @@ public final class RatisStateMachine extends BaseStateMachine {
             table.clear();
             return;
         }
-        // StoredLog has verified it, or the library while it arrived
+        // StoredLog has verified it, or Ratis while it arrived
         try (InputStream in = new SnapshotFile(snapshot.getFile().getPath()).open()) {
             table.read(in);
         }
@@ -136,7 +136,7 @@ public final class RatisStateMachine extends BaseStateMachine {
         setLastAppliedTermIndex(snapshot.getTermIndex());
     }
 
-    /** The library calls this while the Raft term cannot change. */
+    /** Ratis calls this while the Raft term cannot change. */
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws IOException {
         RaftClientRequest request = transaction.getClientRequest();
@@ -174,7 +174,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Begins to write a snapshot on another thread, from the table as it is now. The library calls this on the thread that applies entries, and
+     * Begins to write a snapshot on another thread, from the table as it is now. Ratis calls this on the thread that applies entries, and
      * drops the log before the index that it gets. So it gets the index of the newest snapshot that is complete.
      */
     @Override
@@ -206,7 +206,7 @@ public final class RatisStateMachine extends BaseStateMachine {
                         || bytes > 2 * last.getFile().getPath().toFile().length());
     }
 
-    /** The library asks before each message to a follower. Its storage would list the directory each time until there is a snapshot. */
+    /** Ratis asks before each message to a follower. Its storage would list the directory each time until there is a snapshot. */
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
         return newest;
@@ -239,7 +239,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * The library calls this before it fsyncs entries. It does not fsync the name of a new file of the log, and each Raft term begins one.
+     * Ratis calls this before it fsyncs entries. It does not fsync the name of a new file of the log, and each Raft term begins one.
      */
     @Override
     public CompletableFuture<Void> flush(long index) {
@@ -260,7 +260,7 @@ public final class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    /** The library calls this before it drops entries, perhaps with the whole file. */
+    /** Ratis calls this before it drops entries, perhaps with the whole file. */
     @Override
     public CompletableFuture<Void> truncate(long index) {
         openSegment = null;

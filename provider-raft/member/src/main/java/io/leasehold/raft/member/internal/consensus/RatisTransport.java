@@ -43,13 +43,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.JavaUtils;
 
 /**
- * Carries the consensus library's messages over the connections between members. So a member has one port, and decides in one place who may
- * send what.
+ * Carries Ratis's messages over the connections between members, each wrapped in the protocol's {@link Letter}. So a member has one port, and
+ * decides in one place who may send what.
  */
 final class RatisTransport implements RaftServerRpc, ServerFactory {
 
     /** The follower fsyncs the whole snapshot before it answers the last part. */
-    private static final Duration LONGEST_SNAPSHOT_PART = Duration.ofMinutes(2);
+    private static final Duration MAX_SNAPSHOT_PART_TIME = Duration.ofMinutes(2);
 
     private final MemberSettings settings;
     private final Admission admission;
@@ -65,14 +65,14 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         this.connections = connections;
     }
 
-    /** What the library needs to find this transport. */
+    /** What Ratis needs to find this transport. */
     Parameters parameters() {
         Parameters parameters = new Parameters();
         RatisTransport unused = parameters.put(RatisTransport.class.getName(), this, RatisTransport.class);
         return parameters;
     }
 
-    /** The library makes one by its name, to find this transport. */
+    /** Ratis makes one by its name, to find this transport. */
     static final class Type implements RpcType {
         @Override
         public String name() {
@@ -95,7 +95,7 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         return new Replicator(server, leader, follower, this, consensus, outages);
     }
 
-    static Letter letter(Letter.Kind kind, MessageLite message, long recovery) {
+    static Letter wrap(Letter.Kind kind, MessageLite message, long recovery) {
         return Letter.newBuilder()
                 .setKind(kind)
                 .setContent(com.google.protobuf.UnsafeByteOperations.unsafeWrap(message.toByteArray()))
@@ -103,8 +103,8 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
                 .build();
     }
 
-    static ByteString content(Letter letter) {
-        return UnsafeByteOperations.unsafeWrap(letter.getContent().asReadOnlyByteBuffer());
+    static ByteString content(Letter message) {
+        return UnsafeByteOperations.unsafeWrap(message.getContent().asReadOnlyByteBuffer());
     }
 
     ManagedChannel connection(RaftPeer peer) {
@@ -113,25 +113,25 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
 
     /** Does not block. */
     CompletableFuture<AppendEntriesReplyProto> append(AppendSender sender, AppendEntriesRequestProto request) {
-        return sender.send(letter(Letter.Kind.APPEND, request, admission.recovery()))
+        return sender.send(wrap(Letter.Kind.APPEND, request, admission.recovery()))
                 .thenApply(
                         answer -> JavaUtils.callAsUnchecked(() -> AppendEntriesReplyProto.parseFrom(content(answer))));
     }
 
-    /** Sends a message of the library to another member, and waits for the answer. */
+    /** Sends a message of Ratis to another member, and waits for the answer. */
     private ByteString send(Letter.Kind kind, RaftRpcRequestProto to, MessageLite message) throws IOException {
         RaftPeerId peer = RaftPeerId.valueOf(to.getReplyId());
         String address = addresses.get(peer);
         if (address == null) {
             throw new IOException("the address of member " + peer + " is not known");
         }
-        Duration longest = kind == Letter.Kind.SNAPSHOT
-                ? LONGEST_SNAPSHOT_PART
+        Duration timeout = kind == Letter.Kind.SNAPSHOT
+                ? MAX_SNAPSHOT_PART_TIME
                 : settings.electionTimeout().multipliedBy(2);
         try {
             return content(MemberGrpc.newBlockingStub(connections.to(address))
-                    .withDeadlineAfter(longest.toNanos(), TimeUnit.NANOSECONDS)
-                    .consensus(letter(kind, message, admission.recovery())));
+                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                    .consensus(wrap(kind, message, admission.recovery())));
         } catch (StatusRuntimeException e) {
             if (Thread.currentThread().isInterrupted()) {
                 throw (IOException) new InterruptedIOException("interrupted").initCause(e);
@@ -140,7 +140,7 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         }
     }
 
-    /** Takes note that a letter got no answer, and returns the reason in one line. */
+    /** Takes note that a message got no answer, and returns the reason in one line. */
     String failed(RaftPeerId peer, Throwable failure) {
         if (Status.fromThrowable(failure).getCode() == Status.Code.ABORTED) {
             admission.ifLeftBehind().ifPresent(consensus::fail);
@@ -188,11 +188,11 @@ final class RatisTransport implements RaftServerRpc, ServerFactory {
         return new Type();
     }
 
-    /** Connections mend themselves. */
+    /** Connections reconnect by themselves. */
     @Override
     public void handleException(RaftPeerId peer, Exception failure, boolean reconnect) {}
 
-    /** The member's own server runs before the library does. */
+    /** The member's own server runs before Ratis does. */
     @Override
     public void start() {}
 

@@ -45,7 +45,7 @@ public final class Recovery {
     private final Instant now;
     private final List<String> losses = new ArrayList<>();
     private TermIndex last = TermIndex.INITIAL_VALUE;
-    private Duration longestTtl = Duration.ZERO;
+    private Duration maxTtl = Duration.ZERO;
 
     /**
      * Reads the newest sound snapshot, and the log behind it as far as that is sound. Entries that were never committed do no harm.
@@ -104,7 +104,7 @@ public final class Recovery {
         return TimeUnit.MILLISECONDS.toMicros(now.toEpochMilli());
     }
 
-    /** Writes the library's files of a group that has one member. */
+    /** Writes Ratis's files of a group that has one member. */
     public void writeTo(Layout draft, RaftMember only, String disk) throws IOException {
         table.beginAgain(leap(table.revision()), only.id(), disk);
         raiseGenerations();
@@ -140,8 +140,8 @@ public final class Recovery {
                 losses.add("the record of '" + key + "' cannot be read, and is left as it is");
                 return;
             }
-            if (record.ttl().compareTo(longestTtl) > 0) {
-                longestTtl = record.ttl();
+            if (record.ttl().compareTo(maxTtl) > 0) {
+                maxTtl = record.ttl();
             }
             put(key.startsWith(LeaseAdmin.SESSIONS) ? record : raised(record), value.version(), value.ttlMillis());
         });
@@ -176,6 +176,6 @@ public final class Recovery {
                 + ", and generations go on above " + micros() + "."
                 + (losses.isEmpty() ? "" : " Some data could not be used: " + String.join("; ", losses) + ".")
                 + " Holders of grants that it has missed stop within their ttl; the longest that it knows is "
-                + Durations.text(longestTtl) + ". Start it when that time has passed since the majority was lost.";
+                + Durations.text(maxTtl) + ". Start it when that time has passed since the majority was lost.";
     }
 }

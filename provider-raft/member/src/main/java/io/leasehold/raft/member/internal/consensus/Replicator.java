@@ -35,7 +35,7 @@ import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the leader's log to one follower. The library's own appender sends one message at a time, and retries without a pause and with a stack
+ * Brings the leader's log to one follower. Ratis's own appender sends one message at a time, and retries without a pause and with a stack
  * trace each time.
  *
  * <p>It first probes with heartbeats where the follower's log ends. After that, the thread that has appended an entry sends it, without waiting
@@ -43,14 +43,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replicator extends LogAppenderBase {
 
-    private static final long SHORTEST_PAUSE_MILLIS = 20;
-    private static final long LONGEST_SNAPSHOT_PAUSE_MILLIS = 30_000;
+    private static final long MIN_PAUSE_MILLIS = 20;
+    private static final long MAX_SNAPSHOT_PAUSE_MILLIS = 30_000;
 
     /** So many election timeouts a follower may be silent. Sending again does not help a slow disk. */
     private static final int PATIENCE = 10;
 
     /** So few entries are surely in memory. */
-    private static final int MOST_BEHIND_FOR_CALLERS = 16;
+    private static final int MAX_BEHIND_FOR_CALLERS = 16;
 
     private final RatisTransport transport;
     private final Consensus consensus;
@@ -58,15 +58,15 @@ final class Replicator extends LogAppenderBase {
     private final long electionMillis;
     private final Semaphore work = new Semaphore(0);
 
-    /** Guards sending. Only the replicator's thread waits for it, so holding it blocks neither the network nor the library. */
+    /** Guards sending. Only the replicator's thread waits for it, so holding it blocks neither the network nor Ratis. */
     private final ReentrantLock sending = new ReentrantLock();
 
     private volatile @Nullable Attempt attempt;
-    private volatile long pauseMillis = SHORTEST_PAUSE_MILLIS;
+    private volatile long pauseMillis = MIN_PAUSE_MILLIS;
     private long snapshotPauseMillis;
     private Timestamp snapshotFailed = Timestamp.currentTime();
 
-    /** All letters until the first failure. */
+    /** All messages until the first failure. */
     private static final class Attempt {
         final AppendSender sender;
         final AtomicInteger underWay = new AtomicInteger();
@@ -180,7 +180,7 @@ final class Replicator extends LogAppenderBase {
         return getFollower().getLastRpcSendTime().elapsedTimeMs();
     }
 
-    /** Acts on the first refusal, once all letters behind it are answered. */
+    /** Acts on the first refusal, once all messages behind it are answered. */
     private void obey(Attempt present) throws IOException {
         AppendEntriesReplyProto refusal = present.refusal.get();
         if (refusal == null) {
@@ -201,7 +201,7 @@ final class Replicator extends LogAppenderBase {
         present.refusal.set(null);
     }
 
-    /** The library calls this after each entry and each commit. Does not block. */
+    /** Ratis calls this after each entry and each commit. Does not block. */
     @Override
     public void notifyLogAppender() {
         Attempt present = attempt;
@@ -214,7 +214,7 @@ final class Replicator extends LogAppenderBase {
         }
         try {
             long behind = getRaftLog().getNextIndex() - getFollower().getNextIndex();
-            if (behind <= MOST_BEHIND_FOR_CALLERS && attempt == present && !present.isProbing && isRunning()) {
+            if (behind <= MAX_BEHIND_FOR_CALLERS && attempt == present && !present.isProbing && isRunning()) {
                 sendEntries(present);
             }
         } catch (IOException | RuntimeException e) {
@@ -238,7 +238,7 @@ final class Replicator extends LogAppenderBase {
 
     private List<LogEntryProto> nextEntries() throws IOException {
         List<LogEntryProto> entries = new ArrayList<>();
-        long room = RatisSettings.LARGEST_ENTRY.getSize();
+        long room = RatisSettings.MAX_ENTRY_SIZE.getSize();
         for (long index = getFollower().getNextIndex(); index < getRaftLog().getNextIndex(); index++) {
             LogEntryProto entry = read(index);
             room -= entry == null ? 0 : entry.getSerializedSize();
@@ -310,7 +310,7 @@ final class Replicator extends LogAppenderBase {
                 getLeaderState().onFollowerSuccessAppendEntries(getFollower());
             }
             if (wasProbing) {
-                pauseMillis = SHORTEST_PAUSE_MILLIS;
+                pauseMillis = MIN_PAUSE_MILLIS;
                 outages.answers(getFollowerId().toString());
             }
         }
@@ -336,7 +336,7 @@ final class Replicator extends LogAppenderBase {
             }
             snapshotFailed = Timestamp.currentTime();
             snapshotPauseMillis =
-                    Math.min(Math.max(electionMillis, 2 * snapshotPauseMillis), LONGEST_SNAPSHOT_PAUSE_MILLIS);
+                    Math.min(Math.max(electionMillis, 2 * snapshotPauseMillis), MAX_SNAPSHOT_PAUSE_MILLIS);
             throw e;
         }
         snapshotPauseMillis = 0;

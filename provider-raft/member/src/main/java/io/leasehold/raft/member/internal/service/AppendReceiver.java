@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The follower's end of an {@code AppendSender}'s stream. It stays on the network's thread unless the library may block. */
+/**
+ * Receives the stream of the leader's {@code AppendSender} on a follower, and answers its messages in order. It stays on the network's thread
+ * unless Ratis may block.
+ */
 final class AppendReceiver implements StreamObserver<Letter> {
 
     private final Consensus consensus;
@@ -32,21 +35,21 @@ final class AppendReceiver implements StreamObserver<Letter> {
     }
 
     @Override
-    public void onNext(Letter letter) {
-        if (queued.get() == 0 && consensus.inbox().isRoutine(letter)) {
-            receive(letter);
+    public void onNext(Letter message) {
+        if (queued.get() == 0 && consensus.inbox().isRoutine(message)) {
+            receive(message);
         } else {
             queued.incrementAndGet();
             blocking.execute(() -> {
-                receive(letter);
+                receive(message);
                 queued.decrementAndGet();
             });
         }
     }
 
-    private void receive(Letter letter) {
+    private void receive(Letter message) {
         Consumer<Boolean> measured = metrics.beginAppend();
-        CompletableFuture<Letter> answer = consensus.inbox().receive(letter);
+        CompletableFuture<Letter> answer = consensus.inbox().receive(message);
         answered = answered.thenCompose(before -> answer).whenComplete((reply, failure) -> {
             measured.accept(failure == null);
             send(reply, failure);
@@ -55,7 +58,7 @@ final class AppendReceiver implements StreamObserver<Letter> {
 
     private synchronized void send(@Nullable Letter reply, @Nullable Throwable failure) {
         if (failure != null && end()) {
-            leader.onError(MemberService.ofLetter(failure));
+            leader.onError(MemberService.errorForSender(failure));
         } else if (reply != null && !hasEnded) {
             leader.onNext(reply);
         }

@@ -34,10 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's health for load balancers and process supervisors, over HTTP: {@code /primary} is 200 on the leader and 503
- * elsewhere, {@code /replica} is 200 on a ready member that does not lead, {@code /live} and {@code /ready} are 200 or 503,
- * {@code /status} is JSON, and {@code /metrics} is for Prometheus. Nothing needs a credential, so nothing tells of keys or holders; it belongs on
- * the loopback or on a network of operators. A hint, out of date at once: it gives no right to write.
+ * Serves a member's health over HTTP, for load balancers and process supervisors. {@code /primary} is 200 on the leader and 503 elsewhere.
+ * {@code /replica} is 200 on a ready member that does not lead. {@code /live} and {@code /ready} are 200 or 503. {@code /status} is JSON, and
+ * {@code /metrics} is for Prometheus.
+ *
+ * <p>No page needs a credential, so none shows keys or holders. The server belongs on the loopback or on a network of operators. An answer may
+ * be out of date at once, so it gives no permission to write.
  */
 @ChannelHandler.Sharable
 public final class HealthServer extends SimpleChannelInboundHandler<FullHttpRequest> implements AutoCloseable {
@@ -45,8 +47,8 @@ public final class HealthServer extends SimpleChannelInboundHandler<FullHttpRequ
     private static final Logger LOG = LoggerFactory.getLogger(HealthServer.class);
     private static final String TEXT = "text/plain; charset=utf-8";
     private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
-    private static final int LONGEST_BODY = 1024;
-    private static final int LONGEST_SILENCE_SECONDS = 5;
+    private static final int MAX_BODY_BYTES = 1024;
+    private static final int MAX_SILENCE_SECONDS = 5;
 
     private final Status status;
     private final Supplier<String> metrics;
@@ -54,12 +56,12 @@ public final class HealthServer extends SimpleChannelInboundHandler<FullHttpRequ
     private final Channel channel;
 
     /**
-     * What a member tells of itself. Answers at once, from what it knows.
+     * What a member reports about itself. Answers at once, from what it knows.
      *
      * @param isLive whether the member runs, or will by itself. If not, only a restart helps
      * @param isReady whether it knows the leader of the present Raft term and has applied an entry of it
      * @param isLeading whether it leads and is ready
-     * @param json everything that it tells, without keys, holders and secrets
+     * @param json everything that it reports, without keys, holders and secrets
      */
     public record Status(
             BooleanSupplier isLive, BooleanSupplier isReady, BooleanSupplier isLeading, Supplier<String> json) {}
@@ -86,10 +88,10 @@ public final class HealthServer extends SimpleChannelInboundHandler<FullHttpRequ
                         connection
                                 .pipeline()
                                 .addLast(
-                                        new ReadTimeoutHandler(LONGEST_SILENCE_SECONDS),
+                                        new ReadTimeoutHandler(MAX_SILENCE_SECONDS),
                                         new HttpServerCodec(),
                                         new HttpServerKeepAliveHandler(),
-                                        new HttpObjectAggregator(LONGEST_BODY),
+                                        new HttpObjectAggregator(MAX_BODY_BYTES),
                                         HealthServer.this);
                     }
                 })

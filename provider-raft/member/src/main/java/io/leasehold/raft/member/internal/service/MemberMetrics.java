@@ -48,8 +48,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member tells Prometheus, as the page {@code /metrics}. Most values are read when the page is asked for. Only requests, connections and
- * changes of the leader are counted all the time. Nothing tells of keys or holders.
+ * Collects the Prometheus metrics of a member for the page {@code /metrics}. Most values are read when the page is requested. Only requests,
+ * connections, expiries and changes of the leader are counted all the time. No metric shows keys or holders.
  */
 public final class MemberMetrics {
 
@@ -268,7 +268,7 @@ public final class MemberMetrics {
         REQUEST.get().kind = kind.name();
     }
 
-    /** Measures a letter of a stream as one that comes by itself. The result is told whether it was answered. */
+    /** Measures a message of a stream as one that comes by itself. Call the result with whether it was answered. */
     Consumer<Boolean> beginAppend() {
         Request request = new Request("Consensus");
         return isAnswered -> request.streamClosed(isAnswered ? Status.OK : Status.UNAVAILABLE);

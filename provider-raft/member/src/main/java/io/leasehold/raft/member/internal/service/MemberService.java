@@ -33,9 +33,9 @@ import org.apache.ratis.util.JavaUtils;
 /** Serves the requests of clients, operators and other members. What is malformed or too large is refused before it gets into the log. */
 public final class MemberService extends MemberGrpc.MemberImplBase {
 
-    private static final int LONGEST_MAILBOX = 64;
-    private static final int MOST_KEYS_READ = 256;
-    private static final int MOST_KEYS_LISTED = 1_000;
+    private static final int MAX_MAILBOX_LENGTH = 64;
+    private static final int MAX_KEYS_READ = 256;
+    private static final int MAX_KEYS_LISTED = 1_000;
 
     private final Consensus consensus;
     private final Operations operations;
@@ -83,12 +83,12 @@ public final class MemberService extends MemberGrpc.MemberImplBase {
     private static void requireAllowed(Command command) {
         switch (command.getKindCase()) {
             case READ -> {
-                requireWithin("keys to read", command.getRead().getKeysCount(), MOST_KEYS_READ);
+                requireWithin("keys to read", command.getRead().getKeysCount(), MAX_KEYS_READ);
                 command.getRead().getKeysList().forEach(MemberService::requireKey);
             }
             case LIST -> {
                 io.leasehold.raft.protocol.List list = command.getList();
-                requireWithin("keys to list", list.getLimit(), MOST_KEYS_LISTED);
+                requireWithin("keys to list", list.getLimit(), MAX_KEYS_LISTED);
                 requireWithin("characters of the prefix", list.getPrefix().length(), LeaseSpec.MAX_KEY_BYTES);
                 requireWithin("characters of the last key", list.getAfter().length(), LeaseSpec.MAX_KEY_BYTES);
             }
@@ -118,7 +118,7 @@ public final class MemberService extends MemberGrpc.MemberImplBase {
     private static void requireLimits(Put put) {
         requireKey(put.getKey());
         requireWithin("bytes of the record", put.getRecord().size(), RecordCodec.MAX_BYTES);
-        requireWithin("characters of the mailbox", put.getMailbox().length(), LONGEST_MAILBOX);
+        requireWithin("characters of the mailbox", put.getMailbox().length(), MAX_MAILBOX_LENGTH);
         if (put.getExpected() < 0 || put.getTtlMs() < 0) {
             throw new IllegalArgumentException("version " + put.getExpected() + " and ttl " + put.getTtlMs()
                     + " ms are not allowed; the minimum is 0");
@@ -129,9 +129,9 @@ public final class MemberService extends MemberGrpc.MemberImplBase {
         String unused = LeaseSpec.requireKey(key);
     }
 
-    private static void requireWithin(String what, int value, int most) {
-        if (value < 0 || value > most) {
-            throw new IllegalArgumentException(value + " " + what + "; the most is " + most);
+    private static void requireWithin(String what, int value, int max) {
+        if (value < 0 || value > max) {
+            throw new IllegalArgumentException(value + " " + what + "; the most is " + max);
         }
     }
 
@@ -184,21 +184,21 @@ public final class MemberService extends MemberGrpc.MemberImplBase {
     }
 
     @Override
-    public void consensus(Letter letter, StreamObserver<Letter> client) {
-        CompletableFuture<?> unused = CompletableFuture.completedFuture(letter)
+    public void consensus(Letter message, StreamObserver<Letter> client) {
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(message)
                 .thenComposeAsync(consensus.inbox()::receive, blocking)
                 .whenComplete((answer, failure) -> {
                     if (failure == null) {
                         client.onNext(answer);
                         client.onCompleted();
                     } else {
-                        client.onError(ofLetter(failure));
+                        client.onError(errorForSender(failure));
                     }
                 });
     }
 
-    /** What the sender of a letter is told of its failure. */
-    static StatusRuntimeException ofLetter(Throwable failure) {
+    /** Converts a failure into the status that the sender of the message gets. */
+    static StatusRuntimeException errorForSender(Throwable failure) {
         Throwable reason = JavaUtils.unwrapCompletionException(failure);
         return (reason instanceof Admission.LeftBehindException ? Status.ABORTED : Status.UNAVAILABLE)
                 .withDescription(String.valueOf(reason.getMessage()))

@@ -21,10 +21,10 @@ import java.util.function.Predicate;
 public record Operations(Consensus consensus, RecordTable table, Peers peers) {
 
     /** The leader takes no command while it hands over. */
-    private static final Duration LONGEST_TRANSFER = Duration.ofSeconds(10);
+    private static final Duration MAX_TRANSFER_TIME = Duration.ofSeconds(10);
 
     /** After an election, the followers are ready a heartbeat later than the leader. */
-    private static final int MOST_POLLS = 4;
+    private static final int MAX_POLLS = 4;
 
     private static final long POLL_MILLIS = 500;
 
@@ -49,7 +49,7 @@ public record Operations(Consensus consensus, RecordTable table, Peers peers) {
         if (ready(List.of(next)).isEmpty()) {
             throw new NotProposedException("'" + id + "' does not answer or is not ready, so it cannot lead");
         }
-        return consensus.transfer(id, LONGEST_TRANSFER).thenApply(done -> "the leader is " + id);
+        return consensus.transfer(id, MAX_TRANSFER_TIME).thenApply(done -> "the leader is " + id);
     }
 
     private CompletableFuture<String> add(RaftMember member, List<RaftMember> voters) {
@@ -98,7 +98,7 @@ public record Operations(Consensus consensus, RecordTable table, Peers peers) {
         }
         if (id.equals(peers.self())) {
             String next = ready.get(0).id();
-            return consensus.transfer(next, LONGEST_TRANSFER).thenApply(done -> {
+            return consensus.transfer(next, MAX_TRANSFER_TIME).thenApply(done -> {
                 throw new NotProposedException("'" + id + "' led, and '" + next + "' leads now and can remove it");
             });
         }
@@ -107,7 +107,7 @@ public record Operations(Consensus consensus, RecordTable table, Peers peers) {
 
     private List<RaftMember> awaitReady(List<RaftMember> members, Predicate<List<RaftMember>> isEnough) {
         List<RaftMember> ready = ready(members);
-        for (int poll = 1; poll < MOST_POLLS && !isEnough.test(ready); poll++) {
+        for (int poll = 1; poll < MAX_POLLS && !isEnough.test(ready); poll++) {
             try {
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             } catch (InterruptedException e) {
@@ -119,7 +119,7 @@ public record Operations(Consensus consensus, RecordTable table, Peers peers) {
         return ready;
     }
 
-    /** Each member is asked now: the library's last contact with one may be from just before its crash. */
+    /** Each member is asked now: Ratis's last contact with one may be from just before its crash. */
     private List<RaftMember> ready(List<RaftMember> members) {
         Map<RaftMember, JsonNode> answers = peers.status(members);
         return members.stream()

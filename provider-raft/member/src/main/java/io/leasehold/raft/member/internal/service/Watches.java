@@ -24,15 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells clients what happens to keys on this member, in the order of the log. The thread that applies entries passes on changes of watched keys.
+ * Notifies clients of changes to keys on this member, in the order of the log. The thread that applies entries passes on changes of watched keys.
  * Everything else runs on one thread of this class, so it needs no locks. If a client or that thread is too slow, events are dropped, and the
- * watches are told.
+ * watches are notified.
  */
 public final class Watches implements AutoCloseable, RecordTable.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(Watches.class);
-    private static final int MOST_EVENTS = 10_000;
-    private static final int MOST_WATCHES = 100_000;
+    private static final int MAX_EVENTS = 10_000;
+    private static final int MAX_WATCHES = 100_000;
 
     private final LeaseClock clock;
     private final RecordTable table;
@@ -57,8 +57,8 @@ public final class Watches implements AutoCloseable, RecordTable.Listener {
     @Override
     public void changed(Change change) {
         if (byKey.containsKey(change.key()) || byMailbox.containsKey(change.mailbox()) || !byPrefix.isEmpty()) {
-            if (thread.getQueue().size() < MOST_EVENTS) {
-                thread.execute(() -> tell(change));
+            if (thread.getQueue().size() < MAX_EVENTS) {
+                thread.execute(() -> notifyWatches(change));
             } else {
                 replaced();
             }
@@ -69,30 +69,30 @@ public final class Watches implements AutoCloseable, RecordTable.Listener {
     public void replaced() {
         if (isLosing.compareAndSet(false, true)) {
             thread.execute(() -> {
-                isLosing.set(false); // before the revision is read: later changes are told again
+                isLosing.set(false); // before the revision is read: later changes are sent again
                 clients.forEach(Client::lose);
             });
         }
     }
 
-    private void tell(Change change) {
-        tell(byKey.getOrDefault(change.key(), Set.of()), change);
-        tell(byMailbox.getOrDefault(change.mailbox(), Set.of()), change);
+    private void notifyWatches(Change change) {
+        notifyWatches(byKey.getOrDefault(change.key(), Set.of()), change);
+        notifyWatches(byMailbox.getOrDefault(change.mailbox(), Set.of()), change);
         byPrefix.forEach((prefix, watches) -> {
             if (change.key().startsWith(prefix)) {
-                tell(watches, change);
+                notifyWatches(watches, change);
             }
         });
     }
 
-    private void tell(Set<KeyWatch> watches, Change change) {
+    private void notifyWatches(Set<KeyWatch> watches, Change change) {
         if (!watches.isEmpty()) {
             Event event = Event.newBuilder()
                     .setKind(change.kind())
                     .setRevision(change.revision())
                     .setStored(change.value().stored(change.key(), clock.nanoTime()))
                     .build();
-            watches.forEach(watch -> watch.client.tell(watch, event));
+            watches.forEach(watch -> watch.client.enqueue(watch, event));
         }
     }
 
@@ -156,9 +156,9 @@ public final class Watches implements AutoCloseable, RecordTable.Listener {
 
         private void begin(long id, Map<String, Set<KeyWatch>> place, String name) {
             end(id); // a client may use a number again
-            if (count.get() == MOST_WATCHES) {
+            if (count.get() == MAX_WATCHES) {
                 events.onError(Status.RESOURCE_EXHAUSTED
-                        .withDescription("this member has " + MOST_WATCHES + " watches, and takes no more")
+                        .withDescription("this member has " + MAX_WATCHES + " watches, and takes no more")
                         .asRuntimeException());
                 end();
                 return;
@@ -171,7 +171,7 @@ public final class Watches implements AutoCloseable, RecordTable.Listener {
             send();
         }
 
-        /** The watch is in place before the revision is read: so every later change is told. */
+        /** The watch is in place before the revision is read: so every later change is sent. */
         private void announce(KeyWatch watch, Event.Kind kind) {
             watch.since = table.revision();
             queue.add(Event.newBuilder()
@@ -181,11 +181,11 @@ public final class Watches implements AutoCloseable, RecordTable.Listener {
                     .build());
         }
 
-        private void tell(KeyWatch watch, Event event) {
+        private void enqueue(KeyWatch watch, Event event) {
             if (hasLost || event.getRevision() <= watch.since) {
                 return;
             }
-            if (queue.size() >= MOST_EVENTS) {
+            if (queue.size() >= MAX_EVENTS) {
                 lose();
             } else {
                 queue.add(event.toBuilder().setWatch(watch.id).build());

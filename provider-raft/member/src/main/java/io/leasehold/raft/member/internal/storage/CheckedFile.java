@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/** A small file of {@code name=value} lines. Its last line is the CRC-32C of the others. */
+/** Encodes and reads a small file of {@code name=value} lines. Its last line is the CRC-32C of the others. */
 public final class CheckedFile {
 
     private static final String SUM = "crc32c=";
-    private static final int LARGEST = 1 << 20;
+    private static final int MAX_BYTES = 1 << 20;
 
     private CheckedFile() {}
 
@@ -44,8 +44,8 @@ public final class CheckedFile {
     }
 
     private static String text(Path file) throws IOException {
-        if (Files.size(file) > LARGEST) {
-            throw new FileDamageException(file, "it has more than " + LARGEST + " bytes");
+        if (Files.size(file) > MAX_BYTES) {
+            throw new FileDamageException(file, "it has more than " + MAX_BYTES + " bytes");
         }
         return new String(Files.readAllBytes(file), UTF_8);
     }

@@ -20,8 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the library's files must at least say. The library keeps its vote and its members without a checksum, so the file {@code checked} has a
- * copy of both. The file {@code committed} says how far the log must reach, and {@code checked} has an older copy of that, too. Each is written after the original, which may therefore be newer.
+ * Keeps checksummed copies of Ratis's vote, membership and commit index, to detect damaged files.
+ *
+ * <p>The file {@code committed} says how far the log must reach. The file {@code checked} has the vote, the membership, and an older copy of
+ * that index. Each copy is written after its original, so the original may be newer.
  */
 public final class Checkpoints {
 
@@ -32,7 +34,7 @@ public final class Checkpoints {
     private static final String INDEX = "index";
 
     /** The copy of the index costs fsyncs, so it may lag by so many entries. */
-    private static final long LONGEST_LAG = 1_000;
+    private static final long MAX_LAG_ENTRIES = 1_000;
 
     private final Layout layout;
     private Map<String, String> copies;
@@ -74,7 +76,7 @@ public final class Checkpoints {
     /** Without any index, a write that a power loss has torn cannot be told from damage. */
     private synchronized void syncIndexIfBehind() throws IOException {
         long synced = syncedIndex();
-        if (committed > synced && (synced < 0 || committed - synced >= LONGEST_LAG)) {
+        if (committed > synced && (synced < 0 || committed - synced >= MAX_LAG_ENTRIES)) {
             save(Map.of(INDEX, Long.toString(committed)));
         }
     }
@@ -102,7 +104,7 @@ public final class Checkpoints {
         Map<String, String> next = new HashMap<>(copies);
         next.putAll(values);
         if (!next.equals(copies)) {
-            Disk.sync(layout.segments()); // the library renames its files into place, and does not fsync that
+            Disk.sync(layout.segments()); // Ratis renames its files into place, and does not fsync that
             Disk.replace(layout.copies(), CheckedFile.content(next));
             copies = next;
         }
@@ -133,20 +135,20 @@ public final class Checkpoints {
         } catch (IllegalArgumentException e) {
             throw new FileDamageException(file, "it has no Raft term");
         }
-        long least = copies.containsKey(TERM) ? term() : termOfLog;
-        if (term < least) {
-            throw new FileDamageException(file, "it has Raft term " + term + ", but the member has been in " + least);
+        long minTerm = copies.containsKey(TERM) ? term() : termOfLog;
+        if (term < minTerm) {
+            throw new FileDamageException(file, "it has Raft term " + term + ", but the member has been in " + minTerm);
         }
         String votedFor = stored.getProperty(VOTE);
         if (votedFor == null || (term == term() && !votedFor().isEmpty() && !votedFor.equals(votedFor()))) {
             throw new FileDamageException(file, "it does not have the member's vote of Raft term " + term);
         }
-        if (term < termOfLog) { // the library goes on after it has failed to store a term; it then gives no vote
+        if (term < termOfLog) { // Ratis goes on after it has failed to store a term; it then gives no vote
             writeTerm(layout, termOfLog);
         }
     }
 
-    /** Writes the library's file for a Raft term in which the member has not voted. */
+    /** Writes Ratis's file for a Raft term in which the member has not voted. */
     public static void writeTerm(Layout layout, long term) throws IOException {
         Disk.replace(layout.vote(), (TERM + "=" + term + "\n" + VOTE + "=\n").getBytes(StandardCharsets.US_ASCII));
     }

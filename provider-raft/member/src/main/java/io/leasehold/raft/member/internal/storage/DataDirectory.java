@@ -12,10 +12,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** The directory of one member, locked for as long as this is open. Its file {@code lock} has the pid of the process that uses it. */
+/** Locks the directory of one member for as long as this is open. Its file {@code lock} has the pid of the process that uses it. */
 public final class DataDirectory implements AutoCloseable {
 
-    private static final int LONGEST_PID = 20;
+    private static final int MAX_PID_LENGTH = 20;
 
     private final MemberSettings settings;
     private final Layout layout;
@@ -49,7 +49,7 @@ public final class DataDirectory implements AutoCloseable {
             held = null; // by this process
         }
         if (held == null) {
-            ByteBuffer holder = ByteBuffer.allocate(LONGEST_PID);
+            ByteBuffer holder = ByteBuffer.allocate(MAX_PID_LENGTH);
             channel.read(holder, 0);
             throw new IllegalStateException("directory " + path + " is in use by process "
                     + new String(holder.array(), 0, holder.position(), StandardCharsets.US_ASCII));

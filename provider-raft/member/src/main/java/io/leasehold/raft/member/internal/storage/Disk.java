@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Changes of files that outlast a loss of power. */
+/** Replaces, moves and fsyncs files so that the change survives a power loss. */
 public final class Disk {
 
     private Disk() {}

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Whose a directory is, and whether the group can rely on it: the file {@code member}.
+ * Records which member a directory belongs to, and whether the group can rely on it. It is stored in the file {@code member}.
  *
  * @param disk names this copy of the member's data. The group remembers it, and refuses another one
  * @param isComplete whether the disk has everything that the member has ever promised; only then it votes

@@ -6,11 +6,11 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /**
- * Where a member keeps what.
+ * Names the files in a member's directory. The member's own files are at the top, and those of Ratis are below {@code log}.
  *
- * @param directory absolute, because the library sends a snapshot's path to the follower as it is unless it can make it relative
- * @param storage the library's directory
- * @param group the library's id of the group
+ * @param directory absolute, because Ratis sends a snapshot's path to the follower as it is unless it can make it relative
+ * @param storage the directory of Ratis
+ * @param group the id by which Ratis knows the group, derived from the group's name
  */
 public record Layout(Path directory, Path storage, UUID group) {
 
@@ -20,25 +20,27 @@ public record Layout(Path directory, Path storage, UUID group) {
         return new Layout(directory, directory.resolve("log"), UUID.nameUUIDFromBytes(name));
     }
 
-    /** See {@link Identity}. */
+    /** The file that says which group, member and disk this directory belongs to. See {@link Identity}. */
     public Path identity() {
         return directory.resolve("member");
     }
 
-    /** See {@link Checkpoints}. */
+    /** The checksummed copies of the vote, the membership and the commit index. See {@link Checkpoints}. */
     public Path copies() {
         return directory.resolve("checked");
     }
 
-    /** See {@link Checkpoints}. */
+    /** The file with the index that the log must reach. See {@link Checkpoints}. */
     public Path committed() {
         return directory.resolve("committed");
     }
 
+    /** The directory in which Ratis keeps everything for this group. */
     public Path ofGroup() {
         return storage.resolve(group.toString());
     }
 
+    /** The directory with the files of the log. */
     public Path segments() {
         return ofGroup().resolve("current");
     }

@@ -32,7 +32,7 @@ import org.h2.mvstore.type.StringDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a group, as of the newest entry that this member has applied. Every member computes the same from the same commands, and never
+ * Holds the records of a group, as of the newest entry that this member has applied. Every member computes the same from the same commands, and never
  * looks into a record. One thread changes the table; all threads may read it.
  *
  * <p>The records are in a tree whose pages never change. So a snapshot is written from the pages of one instant, while the table goes on.
@@ -56,7 +56,7 @@ public final class RecordTable {
 
     private final AtomicLong revision = new AtomicLong();
 
-    /** Is told of changes, by the thread that makes them. */
+    /** Is notified of changes, by the thread that makes them. */
     public interface Listener {
 
         /** Must not block. */
@@ -71,7 +71,7 @@ public final class RecordTable {
      *
      * @param revision the number of the change; grows with each
      * @param value what the key has now; what it had if it was deleted
-     * @param mailbox who else is told; empty for nobody
+     * @param mailbox who else is notified; empty for nobody
      */
     public record Change(Event.Kind kind, long revision, String key, Value value, String mailbox) {}
 
@@ -79,7 +79,7 @@ public final class RecordTable {
      * What a key has.
      *
      * @param version the revision of the write
-     * @param ttlMillis after how long without another write watchers are told; 0 for never
+     * @param ttlMillis after how long without another write watchers are notified; 0 for never
      * @param appliedNanos when this member applied the write, which is later than the write itself
      */
     public record Value(long version, ByteString record, long ttlMillis, boolean hasExpired, long appliedNanos) {
@@ -165,7 +165,7 @@ public final class RecordTable {
         long since = present != null && put.getKeepsAge() ? present.appliedNanos() : clock.nanoTime();
         Value next = new Value(revision.incrementAndGet(), put.getRecord(), put.getTtlMs(), false, since);
         @Nullable Value unused = records.put(put.getKey(), next);
-        tell(new Change(Event.Kind.WRITTEN, next.version(), put.getKey(), next, put.getMailbox()));
+        notifyListeners(new Change(Event.Kind.WRITTEN, next.version(), put.getKey(), next, put.getMailbox()));
         return Answer.newBuilder().setVersion(next.version()).build();
     }
 
@@ -176,7 +176,7 @@ public final class RecordTable {
         }
         @Nullable Value unused = records.remove(delete.getKey());
         long deleted = revision.incrementAndGet();
-        tell(new Change(Event.Kind.DELETED, deleted, delete.getKey(), present, ""));
+        notifyListeners(new Change(Event.Kind.DELETED, deleted, delete.getKey(), present, ""));
         return Answer.newBuilder().setVersion(deleted).build();
     }
 
@@ -213,7 +213,7 @@ public final class RecordTable {
             Value expired =
                     new Value(present.version(), present.record(), present.ttlMillis(), true, present.appliedNanos());
             @Nullable Value unused = records.put(expire.getKey(), expired);
-            tell(new Change(Event.Kind.EXPIRED, revision.incrementAndGet(), expire.getKey(), expired, ""));
+            notifyListeners(new Change(Event.Kind.EXPIRED, revision.incrementAndGet(), expire.getKey(), expired, ""));
         }
         return Answer.getDefaultInstance();
     }
@@ -223,7 +223,7 @@ public final class RecordTable {
         return Answer.newBuilder().setDisk(disk).build();
     }
 
-    private void tell(Change change) {
+    private void notifyListeners(Change change) {
         listeners.forEach(listener -> listener.changed(change));
     }
 

@@ -16,17 +16,17 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * One file of the library's log, as far as it can be read. It has a header, and for each entry a varint with its length, the entry and a CRC-32C
+ * Reads one file of Ratis's log, as far as it is sound. The file has a header, and for each entry a varint with its length, the entry and a CRC-32C
  * of both. Zeros follow, which reserve space.
  *
- * <p>The library's own reader cannot tell a write that a crash has interrupted from damage. It refuses the former, and takes a damaged length for
+ * <p>Ratis's own reader cannot tell a write that a crash has interrupted from damage. It refuses the former, and takes a damaged length for
  * the end of the log. An interrupted write leaves zeros or the end of the file where bytes should be; damage leaves other bytes.
  */
 public final class SegmentFile {
 
     private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
     private static final int CHECKSUM = Integer.BYTES;
-    private static final int LONGEST_VARINT = 3;
+    private static final int MAX_VARINT_BYTES = 3;
 
     /** What a disk writes whole or not at all. */
     private static final int SECTOR = 512;
@@ -126,7 +126,7 @@ public final class SegmentFile {
 
     /** Whether the first unsound entry would be sound if its length said that it ends there. */
     private boolean hasWrongLength(int next) {
-        for (int size = 1; size <= LONGEST_VARINT && end + size < next - CHECKSUM; size++) {
+        for (int size = 1; size <= MAX_VARINT_BYTES && end + size < next - CHECKSUM; size++) {
             int length = next - CHECKSUM - end - size;
             CRC32C sum = new CRC32C();
             for (int i = 0; i < size; i++) {
@@ -172,7 +172,7 @@ public final class SegmentFile {
 
     private int sizeOfVarint(int start) {
         int size = 1;
-        while (size < LONGEST_VARINT && bytes[start + size - 1] < 0) {
+        while (size < MAX_VARINT_BYTES && bytes[start + size - 1] < 0) {
             size++;
         }
         return size;

@@ -25,7 +25,7 @@ import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.MD5FileUtil;
 
-/** A snapshot on the disk. Its MD5 sum is in a second file. The library's own check never reads the snapshot. */
+/** Writes, verifies and opens a snapshot on the disk. Its MD5 sum is in a second file. Ratis's own check never reads the snapshot. */
 public record SnapshotFile(Path path) {
 
     /** The file system makes the log wait for everything that is not on the disk yet, so that must never be much. */

@@ -22,7 +22,7 @@ import org.apache.ratis.util.FileUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks the library's files before it opens them. It finishes what a crash has interrupted, and refuses damage. */
+/** Checks the log and the snapshots before Ratis opens them. It finishes what a crash has interrupted, and refuses damage. */
 public final class StoredLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredLog.class);
@@ -78,7 +78,7 @@ public final class StoredLog {
     }
 
     /**
-     * Reads every byte that the library will use.
+     * Reads every byte that Ratis will use.
      *
      * @throws FileDamageException naming the first file that is damaged
      */
@@ -109,7 +109,7 @@ public final class StoredLog {
         return disks;
     }
 
-    /** To install a snapshot, the library renames its directory of snapshots, and then renames the one that has arrived. */
+    /** To install a snapshot, Ratis renames its directory of snapshots, and then renames the one that has arrived. */
     public static void finishInstallation(Layout layout) throws IOException {
         for (Path former : Disk.list(layout.ofGroup())) {
             if (former.toFile().getName().startsWith("sm.tmp")) {
@@ -185,7 +185,7 @@ public final class StoredLog {
                         segment.path(), "it has entry " + entry.getIndex() + " in the place of entry " + next);
             }
             if (!segment.isOpen() && next > segment.last()) {
-                return next; // the library has renamed the file to drop the rest
+                return next; // Ratis has renamed the file to drop the rest
             }
             note(entry);
             next++;
@@ -218,7 +218,7 @@ public final class StoredLog {
         }
     }
 
-    /** Parses the commands of an entry. There are none if the entry is the library's own. */
+    /** Parses the commands of an entry. There are none if the entry is Ratis's own. */
     public static List<Command> commands(LogEntryProto logged) throws IOException {
         return Entry.parseFrom(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())
                 .getCommandsList();

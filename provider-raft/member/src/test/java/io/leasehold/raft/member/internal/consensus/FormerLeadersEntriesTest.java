@@ -101,7 +101,7 @@ class FormerLeadersEntriesTest {
         Letter answer = MemberGrpc.newBlockingStub(follower)
                 .withWaitForReady()
                 .withDeadlineAfter(LocalGroup.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .consensus(RatisTransport.letter(Letter.Kind.APPEND, request.build(), 0));
+                .consensus(RatisTransport.wrap(Letter.Kind.APPEND, request.build(), 0));
         AppendEntriesReplyProto reply = AppendEntriesReplyProto.parseFrom(RatisTransport.content(answer));
         assertThat(reply.getResult()).isEqualTo(AppendResult.SUCCESS);
         return reply;

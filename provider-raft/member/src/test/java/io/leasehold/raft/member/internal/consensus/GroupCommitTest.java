@@ -99,7 +99,7 @@ class GroupCommitTest {
 
     @Test
     void aFullQueueRefusesAtOnce() {
-        List<CompletableFuture<Answer>> answers = submit(2 + GroupCommit.MOST_WAITING + 1, 0);
+        List<CompletableFuture<Answer>> answers = submit(2 + GroupCommit.MAX_WAITING + 1, 0);
         assertThat(answers.get(answers.size() - 2)).isNotDone();
         assertThatThrownBy(() -> answers.get(answers.size() - 1).join())
                 .hasCauseInstanceOf(NotProposedException.class)

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
-/** The files of the library's log, to be damaged. */
+/** The files of Ratis's log, to be damaged. */
 public final class LogFiles {
 
     private LogFiles() {}

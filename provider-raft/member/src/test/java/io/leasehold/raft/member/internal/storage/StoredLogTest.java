@@ -129,7 +129,7 @@ class StoredLogTest {
         }
     }
 
-    /** With and without the space that the library reserves. */
+    /** With and without the space that Ratis reserves. */
     @Test
     void anEntryThatIsCutAtAnyByteIsDropped() throws IOException {
         byte[] sound = Files.readAllBytes(newest);
