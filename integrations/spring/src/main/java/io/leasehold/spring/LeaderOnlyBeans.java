@@ -142,7 +142,7 @@ public final class LeaderOnlyBeans
                 throw new IllegalStateException(
                         method + " is @LeaderOnly, which works only on a class or a @Bean method; use @Leased"
                                 + (EntryPoints.isBrokerListener(method)
-                                        ? " to handle one message at a time, or a @LeaderOnly SmartLifecycle that passes start() and stop(Runnable) on to the listener's container"
+                                        ? " to handle one message at a time, or a @LeaderOnly SmartLifecycle that passes start() and stop(Runnable) on to the listener's container (docs/how-to/message-listeners.md)"
                                         : ""));
             }
         });

@@ -166,10 +166,13 @@ final class LeasedMethod {
         refuseIf(Modifier.isStatic(modifiers), "it is static");
         refuseIf(Modifier.isFinal(modifiers), "it is final");
         refuseIf(Modifier.isFinal(method.getDeclaringClass().getModifiers()), "its class is final");
+        boolean isScheduled = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+                .isPresent(Scheduled.class);
         refuseIf(
                 AnnotatedElementUtils.hasAnnotation(method, Async.class)
                         || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class),
-                "it is @Async, so it would run when the lease is over. Let the asynchronous method call a @Leased one");
+                "it is @Async, so it would run when the lease is over. Let the asynchronous method call a @Leased one"
+                        + (isScheduled ? " with atLeastFor, or other instances may repeat a scheduled run" : ""));
         refuseIf(
                 AnnotatedElementUtils.isAnnotated(method, "jakarta.annotation.PostConstruct")
                         || AnnotatedElementUtils.isAnnotated(method, "jakarta.annotation.PreDestroy"),

@@ -20,6 +20,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
+import org.springframework.jms.annotation.JmsListener;
 
 class LeaderOnlyTest {
 
@@ -109,6 +110,18 @@ class LeaderOnlyTest {
                 .hasMessageContaining("use @Leased");
         assertThatThrownBy(() -> Instance.of(backEnd, Leading.class, Consumer.class, Injected.class))
                 .hasMessageContaining("'watcher' depends on it");
+    }
+
+    static class OnListener {
+        @LeaderOnly("k")
+        @JmsListener(destination = "orders")
+        void receive(String order) {}
+    }
+
+    @Test
+    void theErrorForAListenerNamesItsPage() {
+        assertThatThrownBy(() -> Instance.of(backEnd, Leading.class, OnListener.class))
+                .hasMessageEndingWith("(docs/how-to/message-listeners.md)");
     }
 
     @LeaderOnly("${shop:consumer}")

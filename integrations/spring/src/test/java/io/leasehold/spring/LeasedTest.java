@@ -267,4 +267,18 @@ class LeasedTest {
                 .isInstanceOfAny(IllegalStateException.class, IllegalArgumentException.class);
         assertThatThrownBy(() -> Instance.of(backEnd, bean)).hasMessageContaining("job()");
     }
+
+    static class AsynchronousCronJob {
+        @Async
+        @Scheduled(cron = "0 0 2 * * *")
+        @Leased("k")
+        void job() {}
+    }
+
+    @Test
+    void theErrorForAnAsynchronousMethodNamesAtLeastForIfItIsScheduled() {
+        assertThatThrownBy(() -> Instance.of(backEnd, AsynchronousCronJob.class))
+                .hasMessageContaining("call a @Leased one with atLeastFor");
+        assertThatThrownBy(() -> Instance.of(backEnd, Asynchronous.class)).hasMessageNotContaining("atLeastFor");
+    }
 }
