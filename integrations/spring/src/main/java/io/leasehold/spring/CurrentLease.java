@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;

@@ -8,6 +8,7 @@ import com.mongodb.client.ClientSession;
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.mongodb.MongoFencingGate;
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

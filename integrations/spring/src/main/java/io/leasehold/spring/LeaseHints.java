@@ -1,6 +1,8 @@
 package io.leasehold.spring;
 
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.spring.internal.call.AdviceChain;
+import io.leasehold.spring.internal.leader.ShutdownTimeout;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.sql.CallableStatement;

@@ -2,6 +2,16 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.spring.internal.base.BeanProxies;
+import io.leasehold.spring.internal.call.Admission;
+import io.leasehold.spring.internal.call.LeasedInterceptor;
+import io.leasehold.spring.internal.method.LeasedMethod;
+import io.leasehold.spring.internal.scope.ExecutorLeases;
+import io.leasehold.spring.internal.scope.LeaseScope;
+import io.leasehold.spring.internal.scope.OpenTransactions;
+import io.leasehold.spring.internal.scope.TriggeredTask;
+import io.leasehold.spring.internal.startup.ApplicationTests;
+import io.leasehold.spring.internal.startup.StartupCheck;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;

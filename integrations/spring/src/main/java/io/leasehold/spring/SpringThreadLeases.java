@@ -2,6 +2,8 @@ package io.leasehold.spring;
 
 import io.leasehold.Lease;
 import io.leasehold.spi.ThreadLeases;
+import io.leasehold.spring.internal.scope.Holding;
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.util.Optional;
 
 /** Tells the adapter of ShedLock about {@link Leased} methods and Spring's transactions. Not for applications. */

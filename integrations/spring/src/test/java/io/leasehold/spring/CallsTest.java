@@ -11,6 +11,7 @@ import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.spring.Leased.IfTaken;
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

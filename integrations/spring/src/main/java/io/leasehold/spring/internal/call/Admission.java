@@ -1,0 +1,214 @@
+package io.leasehold.spring.internal.call;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.ScheduledJob;
+import io.leasehold.spring.LeaseSkippedEvent;
+import io.leasehold.spring.LeaseSkippedEvent.Reason;
+import io.leasehold.spring.LeaseSpecs;
+import io.leasehold.spring.Leased;
+import io.leasehold.spring.internal.method.LeasedMethod;
+import io.leasehold.spring.internal.scope.Firing;
+import io.leasehold.spring.internal.scope.LeaseScope;
+import java.lang.reflect.Method;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
+
+/** Decides whether a call of a {@link Leased} method runs, and acquires its lease. A {@link ScheduledJob} decides for a firing. */
+public final class Admission {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
+
+    private final Supplier<LeaseClient> client;
+    private final Supplier<LeaseSpecs> specs;
+    private final Consumer<LeaseSkippedEvent> onSkip;
+    private final Set<Method> warnedOfSkips = ConcurrentHashMap.newKeySet();
+    private final KnownPermits permits = new KnownPermits();
+
+    /** The scheduled methods of all beans, by the text of their key. */
+    private final Map<String, Set<String>> jobs = new ConcurrentHashMap<>();
+
+    /** The first method of each key that has no expression. */
+    private final Map<String, LeasedMethod> methods = new ConcurrentHashMap<>();
+
+    private volatile Clock clock = Clock.systemUTC();
+    private volatile Optional<Duration> atMostFor = Optional.empty();
+    private volatile boolean isStopping;
+    private volatile String instance = UUID.randomUUID().toString();
+
+    public Admission(Supplier<LeaseClient> client, Supplier<LeaseSpecs> specs, Consumer<LeaseSkippedEvent> onSkip) {
+        this.client = client;
+        this.specs = specs;
+        this.onSkip = onSkip;
+    }
+
+    public void setClock(Clock clock) {
+        this.clock = clock;
+    }
+
+    public void setAtMostFor(Optional<Duration> atMostFor) {
+        this.atMostFor = atMostFor;
+    }
+
+    /** Draws a new id, because this process may be one of several copies of a snapshot. */
+    public void start() {
+        instance = UUID.randomUUID().toString();
+        isStopping = false;
+    }
+
+    public void stop() {
+        isStopping = true;
+    }
+
+    public void register(String beanName, LeasedMethod method) {
+        if (method.key().isLiteral()) {
+            method.requireSamePermits(methods.computeIfAbsent(method.key().text(), key -> method));
+        }
+        if (method.hasCron() || method.hasPeriod()) {
+            jobs.computeIfAbsent(method.key().text(), key -> ConcurrentHashMap.newKeySet())
+                    .add(beanName + " " + method.method());
+        }
+    }
+
+    private boolean isSoleCronJob(LeasedMethod method) {
+        return method.hasCron()
+                && !method.hasPeriod()
+                && jobs.getOrDefault(method.key().text(), Set.of()).size() <= 1;
+    }
+
+    /** What a call asks for. {@code validation} runs if the key is refused, and throws what tells the caller more than that. */
+    record Request(LeasedMethod method, String key, Runnable validation) {}
+
+    /** Blocks. Empty if the method is skipped. */
+    Optional<Lease> admit(Request request, Optional<Firing> firing) throws InterruptedException {
+        Call call = new Call(request);
+        try {
+            return firing.isPresent()
+                    ? call.acquireFor(firing.get())
+                    : Optional.of(call.acquire(call.spec(), request.method().waitFor()));
+        } catch (LeaseHeldByOtherException e) {
+            return call.refused(e, firing.isPresent());
+        }
+    }
+
+    /** As {@link #admit} for a call that is no firing. Cancelling the future ends the wait. */
+    Asked admitLater(Request request) {
+        Call call = new Call(request);
+        return new Asked(call.acquireAsync(), refusal -> call.refused(refusal, false));
+    }
+
+    /** A wait for a key. {@code onRefusal} returns if the method is skipped, and else throws. */
+    record Asked(CompletableFuture<Lease> lease, Consumer<LeaseHeldByOtherException> onRefusal) {}
+
+    private final class Call {
+        private final LeasedMethod method;
+        private final String key;
+        private final Runnable validation;
+        private boolean isFiring;
+
+        private Call(Request request) {
+            this.method = request.method();
+            this.key = request.key();
+            this.validation = request.validation();
+        }
+
+        /** Its name is the same on all instances. */
+        private ScheduledJob.Builder job(LeaseSpec spec) {
+            Method leased = method.method();
+            return ScheduledJob.builder(client.get(), spec)
+                    .name(leased.getDeclaringClass().getName() + "." + leased.getName());
+        }
+
+        /** A cron job waits for another scheduled job, and knows it by the attributes. */
+        private LeaseSpec spec() {
+            LeaseSpec spec = method.spec(defaults());
+            spec = spec.atMostFor().or(() -> atMostFor).map(spec::atMostFor).orElse(spec);
+            spec = method.isShortLived() && !isFiring ? spec.shortLived() : spec;
+            return method.hasPeriod() && !client.get().isLockService()
+                    ? spec.attributes(job(spec).build().spec().attributes())
+                    : spec;
+        }
+
+        private LeaseSpec defaults() {
+            try {
+                return specs.get().of(key);
+            } catch (IllegalArgumentException e) { // such as a key that is empty or too long
+                validation.run();
+                throw e;
+            }
+        }
+
+        private Lease acquire(LeaseSpec spec, Duration timeout) throws InterruptedException {
+            return method.hasPermits()
+                    ? permits.of(client.get(), method, spec).acquire(timeout)
+                    : client.get().acquire(spec, timeout);
+        }
+
+        private CompletableFuture<Lease> acquireAsync() {
+            return method.hasPermits()
+                    ? permits.of(client.get(), method, spec()).acquireAsync(method.waitFor())
+                    : client.get().acquireAsync(spec(), method.waitFor());
+        }
+
+        private Optional<Lease> acquireFor(Firing firing) throws InterruptedException {
+            isFiring = true;
+            if (isStopping) {
+                return skip(Reason.STOPPING);
+            }
+            ScheduledJob.Builder job =
+                    job(spec()).schedule(firing.schedule()).instance(instance).clock(clock);
+            boolean isAlone = isSoleCronJob(method);
+            if (!isAlone) {
+                job.sharingKey();
+            }
+            if (method.hasPermits()) {
+                job.permits(method.permits()).permitsChangingFrom(method.formerPermits());
+            }
+            // the next firing may come from another schedule, and must find the key free
+            boolean knowsNext = !isAlone || method.hasPermits() || !method.hasSeveralCrons();
+            return job.build()
+                    .acquire(firing.time(), knowsNext ? firing.next().orElse(null) : null)
+                    .or(() -> skip(Reason.RUN_ELSEWHERE));
+        }
+
+        private Optional<Lease> refused(LeaseHeldByOtherException refusal, boolean isFiring) {
+            validation.run();
+            if (!method.skipsIfTaken(isFiring)) {
+                throw refusal;
+            }
+            boolean isSurprising = !method.waitFor().isZero() || LeaseScope.hasInherited(method.scopeOf(key));
+            Consumer<String> log = isSurprising ? LOG::warn : isFiring ? LOG::info : LOG::debug;
+            String skipped = method.method().getName() + " is skipped: " + refusal.getMessage();
+            if (!warnedOfSkips.contains(method.method())
+                    && method.isSkippedUnasked()
+                    && warnedOfSkips.add(method.method())) {
+                LOG.warn(
+                        "{}. No scheduler made this call, and its caller is not told. Give @Leased of {} a waitFor and ifTaken = THROW, or ifTaken = SKIP if that is meant",
+                        skipped,
+                        ClassUtils.getQualifiedMethodName(method.method()));
+            } else {
+                log.accept(skipped);
+            }
+            return skip(Reason.KEY_TAKEN);
+        }
+
+        private Optional<Lease> skip(Reason reason) {
+            LOG.debug("'{}' does not run here: {}", key, reason);
+            onSkip.accept(new LeaseSkippedEvent(key, method.method(), reason));
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.leasehold.spring.internal.call;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.Permits;
+import io.leasehold.spring.internal.method.LeasedMethod;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Keeps one {@link Permits} for each name, because it remembers which permits were free. Thread-safe. */
+final class KnownPermits {
+
+    /** Keys with an expression have no limit, so the names that were not used for the longest time go. */
+    private static final int MOST_NAMES = 1_024;
+
+    private final Map<Name, Permits> byName = new LinkedHashMap<>();
+
+    private record Name(String key, int count) {}
+
+    /** The permits of a method, with the spec of one call. */
+    synchronized Permits of(LeaseClient client, LeasedMethod method, LeaseSpec spec) {
+        Name name = new Name(spec.key(), method.permits());
+        Permits known = byName.remove(name);
+        Permits permits = known != null ? known.withSpec(spec) : Permits.of(client, spec, method.permits());
+        byName.put(name, permits);
+        if (byName.size() > MOST_NAMES) {
+            byName.remove(byName.keySet().iterator().next());
+        }
+        return permits.changingFrom(method.formerPermits());
+    }
+}

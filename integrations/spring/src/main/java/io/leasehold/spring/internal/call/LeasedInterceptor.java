@@ -1,0 +1,206 @@
+package io.leasehold.spring.internal.call;
+
+import io.leasehold.Lease;
+import io.leasehold.Lease.LeaseState;
+import io.leasehold.LeaseLostException;
+import io.leasehold.LossReason;
+import io.leasehold.spring.internal.method.LeasedMethod;
+import io.leasehold.spring.internal.scope.Holding;
+import io.leasehold.spring.internal.scope.LeaseScope;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.KotlinDetector;
+import org.springframework.util.ReflectionUtils;
+
+/** Runs a method under the lease that its {@link Admission} acquires, and releases that when nobody needs it any more. */
+public final class LeasedInterceptor implements MethodInterceptor {
+
+    private final Admission admission;
+    private final Function<MethodInvocation, LeasedMethod> methods;
+    private final RunningCalls calls = new RunningCalls();
+
+    public LeasedInterceptor(Admission admission, Function<MethodInvocation, LeasedMethod> methods) {
+        this.admission = admission;
+        this.methods = methods;
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+        LeasedMethod method = methods.apply(call);
+        AdviceChain advice = AdviceChain.after(this, call);
+        OutsideChecks checks = new OutsideChecks(advice, method);
+        Supplier<String> keyOfCall = keyOf(call, method);
+        return checks.authorizeAhead(isAuthorized -> {
+            String key;
+            try {
+                key = keyOfCall.get();
+            } catch (RuntimeException e) {
+                return failWithoutKey(method, isAuthorized ? checks::validateCallWithoutKey : () -> {}, e);
+            }
+            // a validator may use up a code or reveal data, so it never runs for a caller who might be denied
+            Admission.Request request =
+                    new Admission.Request(method, key, isAuthorized ? checks::validateRefusedCall : () -> {});
+            return method.kind() == LeasedMethod.Kind.BLOCKING
+                    ? invokeBlocking(call, advice, request)
+                    : new ReactiveCall(advice, request, admission, () -> calls.begin()::end).publisher();
+        });
+    }
+
+    /** Reads the arguments before other advice changes them. A failure waits, because a denial or a violation tells the caller more. */
+    private static Supplier<String> keyOf(MethodInvocation call, LeasedMethod method) {
+        try {
+            String key = method.key().of(call.getArguments());
+            return () -> key;
+        } catch (RuntimeException e) {
+            return () -> {
+                throw e;
+            };
+        }
+    }
+
+    private static Object failWithoutKey(LeasedMethod method, Runnable validation, RuntimeException noKey) {
+        try {
+            validation.run();
+        } catch (RuntimeException violation) {
+            if (method.kind() == LeasedMethod.Kind.BLOCKING) {
+                throw violation;
+            }
+            return ReactiveCall.failure(method, violation);
+        }
+        throw noKey;
+    }
+
+    private @Nullable Object invokeBlocking(MethodInvocation call, AdviceChain advice, Admission.Request request)
+            throws Throwable {
+        LeasedMethod method = request.method();
+        String key = request.key();
+        Optional<LeaseScope.Own> own = LeaseScope.own(method.scopeOf(key));
+        if (own.isPresent() && own.get().tryRetain()) {
+            try {
+                return proceed(advice, method, own.get().lease(), own.get().holding());
+            } finally {
+                own.get().holding().ifPresent(Holding::release);
+            }
+        }
+        // before the admission: a cron job is either waited for, or left to another instance
+        RunningCalls.Call running = calls.begin();
+        Optional<Lease> lease = Optional.empty();
+        try {
+            lease = admission.admit(request, method.firing());
+        } catch (InterruptedException e) {
+            if (passesInterruptedException(call)) {
+                throw e;
+            }
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(
+                    method.method().getName() + " did not run, because its thread was interrupted while it asked for '"
+                            + key + "'",
+                    e);
+        } finally {
+            if (lease.isEmpty()) {
+                running.end();
+            }
+        }
+        return lease.isPresent() ? run(advice, method, lease.get(), running) : method.nothing();
+    }
+
+    /** A proxy wraps a checked exception that the method does not declare, unless it extends a class of Kotlin. */
+    private static boolean passesInterruptedException(MethodInvocation call) {
+        return ReflectionUtils.declaresException(call.getMethod(), InterruptedException.class)
+                || (KotlinDetector.isKotlinType(call.getMethod().getDeclaringClass())
+                        && AopUtils.isCglibProxy(((ProxyMethodInvocation) call).getProxy()));
+    }
+
+    /** Calls back when all methods that run now have ended. */
+    public void afterCalls(Runnable callback) {
+        calls.afterAll(callback);
+    }
+
+    private static @Nullable Object run(AdviceChain advice, LeasedMethod method, Lease lease, RunningCalls.Call running)
+            throws Throwable {
+        Holding holding = new Holding(lease, running::end);
+        running.enterMethod(lease);
+        try (Worker worker = new Worker()) {
+            if (method.mayBeInterrupted()) {
+                lease.ended().thenAccept(reason -> worker.interrupt());
+            }
+            return proceed(advice, method, lease, Optional.of(holding));
+        } catch (Throwable e) {
+            if (lease.state() != LeaseState.LOST) {
+                throw e;
+            } else if (e instanceof InterruptedException && !method.mayBeInterrupted()) {
+                Thread.currentThread().interrupt();
+            }
+            throw lost(lease, e);
+        } finally {
+            running.leaveMethod();
+            holding.release();
+        }
+    }
+
+    private static @Nullable Object proceed(
+            AdviceChain advice, LeasedMethod method, Lease lease, Optional<Holding> holding) throws Throwable {
+        MethodInvocation call = advice.invocation(holding, MethodInvocation::proceed);
+        method.pass(lease, call.getArguments());
+        Runnable leave = LeaseScope.enter(lease, holding);
+        try {
+            Object result = call.proceed();
+            if (result instanceof CompletionStage<?> later && holding.isPresent()) {
+                holding.get().retain();
+                // the caller gets a stage of its own: an action does not run if somebody has completed its stage before
+                return later.whenComplete((value, error) -> holding.get().release())
+                        .whenComplete((value, error) -> {});
+            }
+            return result;
+        } finally {
+            leave.run();
+        }
+    }
+
+    /** The lease itself knows how it was lost. */
+    static LeaseLostException explained(Lease lost, LossReason reason) {
+        try {
+            lost.requireHeld(Duration.ZERO);
+            return new LeaseLostException(lost.fence(), reason);
+        } catch (LeaseLostException e) {
+            return e;
+        }
+    }
+
+    private static LeaseLostException lost(Lease lease, Throwable cause) {
+        LossReason reason = lease.ended().toCompletableFuture().join();
+        LeaseLostException lost = explained(lease, reason);
+        lost.initCause(cause);
+        return lost;
+    }
+
+    /** The thread that runs the method. It is interrupted while it does, and never later. */
+    private static final class Worker implements AutoCloseable {
+        private final Thread thread = Thread.currentThread();
+        private boolean interrupted;
+        private boolean over;
+
+        synchronized void interrupt() {
+            if (!over && !thread.isInterrupted()) { // the flag that somebody else has set must stay
+                interrupted = true;
+                thread.interrupt();
+            }
+        }
+
+        @Override
+        public synchronized void close() {
+            over = true;
+            if (interrupted) {
+                boolean unused = Thread.interrupted();
+            }
+        }
+    }
+}

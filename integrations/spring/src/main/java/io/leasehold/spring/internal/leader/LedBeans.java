@@ -1,0 +1,103 @@
+package io.leasehold.spring.internal.leader;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LossReason;
+import io.leasehold.internal.shutdown.CallbackWait;
+import io.leasehold.spring.LeaderOnly;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.springframework.context.Lifecycle;
+
+/**
+ * The {@link LeaderOnly} beans of one key during one leadership. The election's thread starts them, and stops them in the reverse order. After a loss,
+ * another instance is about to lead, so further threads stop the beans that would wait behind a slow one.
+ */
+public final class LedBeans {
+
+    /** After a loss, so long a bean that starts or stops holds up the stop of the next one. */
+    private static final Duration MAX_HOLD_UP = Duration.ofMillis(200);
+
+    private final LeaseClient client;
+    private final Lease lease;
+    private final List<Lifecycle> beans;
+    private final ShutdownTimeout timeout;
+    private final CompletableFuture<LossReason> ended;
+
+    /** Whoever takes a bean from here stops it. */
+    private final Deque<Lifecycle> toStop = new ConcurrentLinkedDeque<>();
+
+    private final Queue<BeanStop> stops = new ConcurrentLinkedQueue<>();
+    private final Map<Thread, CompletableFuture<Void>> furtherThreads = new ConcurrentHashMap<>();
+    private int begun; // used by the election's thread only
+
+    public LedBeans(LeaseClient client, Lease lease, List<Lifecycle> beans, ShutdownTimeout timeout) {
+        this.client = client;
+        this.lease = lease;
+        this.beans = beans;
+        this.timeout = timeout;
+        this.ended = lease.ended().toCompletableFuture();
+    }
+
+    /** Starts no further bean once the lease has ended. */
+    public void start() {
+        if (beans.size() > 1) {
+            CompletionStage<Void> unused = ended.thenAccept(reason -> {
+                if (reason != LossReason.RESIGNED) {
+                    stopOnFurtherThreadSoon();
+                }
+            });
+        }
+        while (begun < beans.size() && lease.isHeld()) {
+            Lifecycle bean = beans.get(begun);
+            bean.start();
+            toStop.add(bean);
+            begun++;
+        }
+    }
+
+    private void stopOnFurtherThreadSoon() {
+        CompletableFuture<Void> unused = client.schedule(this::stopOnFurtherThread, MAX_HOLD_UP);
+    }
+
+    private void stopOnFurtherThread() {
+        if (toStop.isEmpty()) {
+            return;
+        }
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        furtherThreads.put(Thread.currentThread(), done); // must precede the taking of a bean
+        try {
+            stopOnFurtherThreadSoon();
+            stopTheRest();
+        } finally {
+            furtherThreads.remove(Thread.currentThread());
+            done.complete(null);
+        }
+    }
+
+    /** Returns when all beans have stopped, also those whose start has failed or that somebody else has started. */
+    public void stop() throws InterruptedException {
+        toStop.addAll(beans.subList(begun, beans.size()));
+        stopTheRest();
+        boolean unused = CallbackWait.await(
+                CompletableFuture.allOf(furtherThreads.values().toArray(CompletableFuture<?>[]::new)),
+                () -> List.copyOf(furtherThreads.keySet()));
+        stops.forEach(BeanStop::await);
+    }
+
+    private void stopTheRest() {
+        for (Lifecycle bean = toStop.pollLast(); bean != null; bean = toStop.pollLast()) {
+            BeanStop stop = BeanStop.begin(bean, timeout);
+            stops.add(stop);
+            stop.awaitUnless(ended); // its remaining work may need the next bean
+        }
+    }
+}

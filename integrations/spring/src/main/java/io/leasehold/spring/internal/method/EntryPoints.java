@@ -1,0 +1,57 @@
+package io.leasehold.spring.internal.method;
+
+import io.leasehold.spring.internal.base.TypeNames;
+import java.lang.reflect.Method;
+import java.util.Set;
+import org.springframework.core.annotation.MergedAnnotations;
+
+/** Recognises the methods whose callers take a skipped call for a success: the listeners of message brokers, and web handlers. */
+public final class EntryPoints {
+
+    /** Their common meta-annotation {@code @MessageMapping} will not do, because the handlers of WebSocket and RSocket have it too. */
+    private static final Set<String> LISTENER_ANNOTATIONS = Set.of(
+            "io.awspring.cloud.sqs.annotation.SqsHandler",
+            "io.awspring.cloud.sqs.annotation.SqsListener",
+            "org.springframework.amqp.rabbit.annotation.RabbitHandler",
+            "org.springframework.amqp.rabbit.annotation.RabbitListener",
+            "org.springframework.jms.annotation.JmsListener",
+            "org.springframework.kafka.annotation.DltHandler",
+            "org.springframework.kafka.annotation.KafkaHandler",
+            "org.springframework.kafka.annotation.KafkaListener",
+            "org.springframework.pulsar.annotation.PulsarListener",
+            "org.springframework.pulsar.annotation.PulsarReader",
+            "org.springframework.pulsar.reactive.config.annotation.ReactivePulsarListener");
+
+    private static final Set<String> LISTENER_INTERFACES = Set.of(
+            "io.awspring.cloud.sqs.listener.AsyncMessageListener",
+            "io.awspring.cloud.sqs.listener.MessageListener",
+            "jakarta.jms.MessageListener",
+            "org.apache.pulsar.client.api.MessageListener",
+            "org.springframework.amqp.core.MessageListener",
+            "org.springframework.jms.listener.SessionAwareMessageListener",
+            "org.springframework.kafka.listener.GenericMessageListener");
+
+    private static final Set<String> LISTENER_METHODS = Set.of("onMessage", "onMessageBatch", "received");
+
+    private static final Set<String> HANDLER_ANNOTATIONS = Set.of(
+            "org.springframework.web.bind.annotation.RequestMapping",
+            "org.springframework.web.service.annotation.HttpExchange");
+
+    private EntryPoints() {}
+
+    public static boolean isBrokerListener(Method method) {
+        return hasAny(method, LISTENER_ANNOTATIONS)
+                || (LISTENER_METHODS.contains(method.getName())
+                        && TypeNames.extendsAny(method.getDeclaringClass(), LISTENER_INTERFACES));
+    }
+
+    public static boolean isWebHandler(Method method) {
+        return hasAny(method, HANDLER_ANNOTATIONS);
+    }
+
+    private static boolean hasAny(Method method, Set<String> annotations) {
+        return MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).stream()
+                .anyMatch(
+                        annotation -> annotations.contains(annotation.getType().getName()));
+    }
+}

@@ -1,0 +1,362 @@
+package io.leasehold.spring.internal.method;
+
+import io.leasehold.Fence;
+import io.leasehold.Lease;
+import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.Permits;
+import io.leasehold.recipe.RecipeKey;
+import io.leasehold.spring.LeaseSetupException;
+import io.leasehold.spring.Leased;
+import io.leasehold.spring.internal.scope.Firing;
+import io.leasehold.spring.internal.scope.LeaseScope;
+import java.lang.reflect.Array;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotatedMethod;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.util.ClassUtils;
+
+/** What a {@link Leased} method asks for. Read once, when the application starts, so that mistakes are found then. */
+public final class LeasedMethod {
+
+    private static final String MONO = "reactor.core.publisher.Mono";
+    private static final String FLUX = "reactor.core.publisher.Flux";
+    private static final String KOTLIN_FLOW = "kotlinx.coroutines.flow.Flow";
+
+    private static final Duration WITHOUT_LIMIT = Duration.ofDays(36_500);
+
+    /** How the method does its work. To an interceptor, a {@code suspend} function returns a Mono or a Flux. */
+    public enum Kind {
+        BLOCKING,
+        MONO,
+        FLUX
+    }
+
+    private final Method method;
+    private final BeanFactory beans;
+    private final Kind kind;
+    private final KeyExpression key;
+    private final int permits;
+    private final int formerPermits;
+    private final Optional<Duration> waitFor;
+    private final Optional<Duration> atLeastFor;
+    private final Optional<Duration> atMostFor;
+    private final Optional<Duration> ttl;
+    private final Leased.IfTaken ifTaken;
+
+    /** A broker acknowledges a message that is skipped, and soon gives up one that fails. */
+    private final boolean isWaitingListener;
+
+    private final boolean interrupt;
+    private final boolean isShortLived;
+    private final boolean constrainsItsLease;
+    private final long crons;
+    private final boolean hasPeriod;
+    private final boolean hasFixedRate;
+
+    /**
+     * Reads the annotation.
+     *
+     * @throws IllegalStateException if Spring cannot run the method under a lease, or a value is wrong
+     */
+    public LeasedMethod(Method method, ConfigurableBeanFactory beans) {
+        this.method = method;
+        this.beans = beans;
+        requireInterceptable();
+        this.kind = kindOf(method);
+        Leased leased = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, Leased.class));
+        AnnotationValues values = new AnnotationValues(beans);
+        try {
+            this.key = new KeyExpression(values.withProperties(leased.value()), method, beans);
+            this.permits = requirePermits(leased.permits(), key);
+            this.formerPermits = requireFormerPermits(leased.permitsChangingFrom(), permits);
+            this.waitFor = values.duration("waitFor", leased.waitFor());
+            this.atLeastFor = values.duration("atLeastFor", leased.atLeastFor());
+            this.atMostFor = values.duration("atMostFor", leased.atMostFor());
+            this.ttl = values.duration("ttl", leased.ttl());
+            LeaseSpec unused = spec(LeaseSpec.of("any"));
+        } catch (RuntimeException e) {
+            throw new LeaseSetupException(
+                    "@Leased of " + method + " is wrong: " + e.getMessage(),
+                    "Correct the annotation. A key with a parameter looks like \"order/#{#id}\", and a duration like \"30s\".",
+                    e);
+        }
+        this.ifTaken = leased.ifTaken();
+        this.interrupt = leased.interrupt();
+        this.isShortLived = leased.shortLived();
+        this.constrainsItsLease = Stream.of(new AnnotatedMethod(method).getMethodParameters())
+                .filter(parameter ->
+                        parameter.getParameterType() == Lease.class || parameter.getParameterType() == Fence.class)
+                .anyMatch(parameter -> MergedAnnotations.from(parameter.getParameterAnnotations())
+                        .isPresent("jakarta.validation.Constraint"));
+        Set<Scheduled> schedules =
+                AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
+        this.isWaitingListener = EntryPoints.isBrokerListener(method)
+                && ifTaken == Leased.IfTaken.DEFAULT
+                && atLeastFor.isEmpty()
+                && schedules.isEmpty();
+        this.crons =
+                schedules.stream().filter(schedule -> isCron(schedule, beans)).count();
+        this.hasPeriod = schedules.stream().anyMatch(schedule -> schedule.cron().isEmpty());
+        this.hasFixedRate = schedules.stream()
+                .anyMatch(schedule ->
+                        schedule.fixedRate() >= 0 || !schedule.fixedRateString().isEmpty());
+        refuseIf(ttl.filter(Duration::isZero).isPresent(), "its ttl is zero");
+        refuseIf(
+                waitFor.isPresent() && hasCron(),
+                "instances that wait would repeat the same scheduled run. Remove waitFor or the cron expression");
+    }
+
+    private static int requirePermits(int permits, KeyExpression key) {
+        if (permits < 0 || permits > Permits.MAX_PERMITS) {
+            throw new IllegalArgumentException(
+                    "permits is " + permits + "; it must be from 1 to " + Permits.MAX_PERMITS);
+        }
+        if (permits > 0 && key.isLiteral()) {
+            RecipeKey.requireName(key.text());
+        }
+        return permits;
+    }
+
+    private static int requireFormerPermits(int former, int permits) {
+        if (former < 0 || former > Permits.MAX_PERMITS) {
+            throw new IllegalArgumentException(
+                    "permitsChangingFrom is " + former + "; it must be from 1 to " + Permits.MAX_PERMITS);
+        } else if (former > 0 && permits == 0) {
+            throw new IllegalArgumentException("permitsChangingFrom needs permits, which is the new number");
+        }
+        return former > 0 ? former : permits;
+    }
+
+    /** Refuses a method that would not keep out the calls of another one, although both name the same key. */
+    public void requireSamePermits(LeasedMethod other) {
+        refuseIf(
+                permits != other.permits,
+                "'" + key.text() + "' has " + permitsText() + " here, but " + other.permitsText() + " in "
+                        + other.method + ". All methods of a key must agree");
+    }
+
+    private String permitsText() {
+        return hasPermits() ? "permits = " + permits : "no permits";
+    }
+
+    private static boolean isCron(Scheduled schedule, ConfigurableBeanFactory beans) {
+        String cron = Objects.requireNonNullElse(beans.resolveEmbeddedValue(schedule.cron()), "");
+        return !cron.isEmpty() && !cron.equals(Scheduled.CRON_DISABLED);
+    }
+
+    private void requireInterceptable() {
+        int modifiers = method.getModifiers();
+        refuseIf(Modifier.isPrivate(modifiers), "it is private");
+        refuseIf(Modifier.isStatic(modifiers), "it is static");
+        refuseIf(Modifier.isFinal(modifiers), "it is final");
+        refuseIf(Modifier.isFinal(method.getDeclaringClass().getModifiers()), "its class is final");
+        boolean isScheduled = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+                .isPresent(Scheduled.class);
+        refuseIf(
+                AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                        || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class),
+                "it is @Async, so it would run when the lease is over. Let the asynchronous method call a @Leased one"
+                        + (isScheduled ? " with atLeastFor, or other instances may repeat a scheduled run" : ""));
+        refuseIf(
+                AnnotatedElementUtils.isAnnotated(method, "jakarta.annotation.PostConstruct")
+                        || AnnotatedElementUtils.isAnnotated(method, "jakarta.annotation.PreDestroy"),
+                "Spring calls it on the bean itself, not on its proxy. Use an event listener or a runner");
+    }
+
+    private Kind kindOf(Method leased) {
+        if (KotlinDetector.isSuspendingFunction(leased)) {
+            refuseIf(
+                    !KotlinDetector.isKotlinReflectPresent()
+                            || !ClassUtils.isPresent(
+                                    "kotlinx.coroutines.reactor.MonoKt",
+                                    getClass().getClassLoader()),
+                    "a suspend function needs kotlin-reflect and kotlinx-coroutines-reactor");
+            return result().getName().equals(KOTLIN_FLOW) ? Kind.FLUX : Kind.MONO;
+        }
+        Class<?> type = leased.getReturnType();
+        if (type.getName().equals(MONO) || type.getName().equals(FLUX)) {
+            return type.getName().equals(MONO) ? Kind.MONO : Kind.FLUX;
+        }
+        boolean isKnown = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+        refuseIf(
+                Flow.Publisher.class.isAssignableFrom(type)
+                        || (isKnown && !CompletionStage.class.isAssignableFrom(type)),
+                "what it returns does its work later, when the lease is over. Return a Mono, a Flux or a CompletionStage");
+        return Kind.BLOCKING;
+    }
+
+    /** Of a {@code suspend} function, what Kotlin declares. */
+    private Class<?> result() {
+        return new MethodParameter(method, -1).getParameterType();
+    }
+
+    private void refuseIf(boolean mistake, String why) {
+        if (mistake) {
+            throw new LeaseSetupException(
+                    "Spring cannot run " + method + " under a lease: " + why, "Change the method or its annotations.");
+        }
+    }
+
+    public Method method() {
+        return method;
+    }
+
+    public BeanFactory beans() {
+        return beans;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    public KeyExpression key() {
+        return key;
+    }
+
+    public boolean hasPermits() {
+        return permits > 0;
+    }
+
+    public int permits() {
+        return permits;
+    }
+
+    /** As {@link #permits()} unless the number changes. */
+    public int formerPermits() {
+        return formerPermits;
+    }
+
+    /** By what a nested call finds the lease that it needs, see {@link LeaseScope#own}. */
+    public String scopeOf(String name) {
+        return hasPermits() ? new RecipeKey(name, RecipeKey.Kind.PERMITS, RecipeKey.Part.PERMIT, 0).recipe() : name;
+    }
+
+    /** The spec with what the annotation names. */
+    public LeaseSpec spec(LeaseSpec defaults) {
+        LeaseSpec spec = ttl.map(defaults::ttl).orElse(defaults);
+        spec = atMostFor.map(spec::atMostFor).orElse(spec);
+        return atLeastFor.map(spec::minimumHold).orElse(spec).waitOutDeadHolder();
+    }
+
+    public Duration waitFor() {
+        return waitFor.orElse(isWaitingListener ? WITHOUT_LIMIT : Duration.ZERO);
+    }
+
+    public boolean mayBeInterrupted() {
+        return interrupt;
+    }
+
+    public boolean isShortLived() {
+        return isShortLived;
+    }
+
+    /** Whether a parameter that {@link #pass} fills in has a constraint such as {@code @NotNull}, so that no call is valid before. */
+    public boolean constrainsItsLease() {
+        return constrainsItsLease;
+    }
+
+    public boolean hasCron() {
+        return crons > 0;
+    }
+
+    public boolean hasSeveralCrons() {
+        return crons > 1;
+    }
+
+    public boolean hasFixedRate() {
+        return hasFixedRate;
+    }
+
+    public boolean namesAtLeastFor() {
+        return atLeastFor.isPresent();
+    }
+
+    public boolean throwsWithoutWaitFor() {
+        return ifTaken == Leased.IfTaken.THROW && waitFor.isEmpty();
+    }
+
+    public boolean skipsByDefault() {
+        return ifTaken == Leased.IfTaken.DEFAULT && skipsIfTaken(false);
+    }
+
+    /** Whether somebody may rely on the call of this thread, and has not asked that it be skipped. */
+    public boolean isSkippedUnasked() {
+        // a reactive call learns of its refusal on another thread than the scheduler's
+        boolean mayBeScheduled = kind != Kind.BLOCKING && (hasCron() || hasPeriod);
+        return ifTaken == Leased.IfTaken.DEFAULT && !mayBeScheduled && !Firing.isOnSchedulerThread();
+    }
+
+    public boolean hasPeriod() {
+        return hasPeriod;
+    }
+
+    /** The firing that a call on this thread is the run of. Code of the application that relies on each call, by waiting or by a result, gets each. */
+    public Optional<Firing> firing() {
+        return Firing.current()
+                .filter(firing ->
+                        waitFor.isEmpty() && (firing.calls(method) || (skipsIfTaken(false) && Firing.isOfOwnTask())));
+    }
+
+    public boolean skipsIfTaken(boolean isFiring) {
+        return switch (ifTaken) {
+            case SKIP -> true;
+            case THROW -> false;
+            case DEFAULT -> isFiring || (returnsNothing() && !isWaitingListener);
+        };
+    }
+
+    private boolean returnsNothing() {
+        if (KotlinDetector.isSuspendingFunction(method)) {
+            return result() == void.class || result().getName().equals("kotlin.Unit");
+        }
+        return kind == Kind.BLOCKING
+                ? result() == void.class
+                : ResolvableType.forMethodReturnType(method).resolveGeneric(0) == Void.class;
+    }
+
+    /** What a blocking call returns that was skipped. */
+    public @Nullable Object nothing() {
+        Class<?> type = method.getReturnType();
+        if (type.isPrimitive()) {
+            return type == void.class ? null : Array.get(Array.newInstance(type, 1), 0);
+        }
+        if (type == Optional.class) {
+            return Optional.empty();
+        }
+        return type != Object.class && type.isAssignableFrom(CompletableFuture.class)
+                ? CompletableFuture.completedFuture(null)
+                : null;
+    }
+
+    /** Fills in the parameters that take the lease. */
+    public void pass(Lease lease, @Nullable Object[] arguments) {
+        Class<?>[] types = method.getParameterTypes();
+        for (int i = 0; i < types.length; i++) {
+            if (types[i] == Lease.class) {
+                arguments[i] = lease;
+            } else if (types[i] == Fence.class) {
+                arguments[i] = lease.fence();
+            }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.leasehold.spring.internal.scope;
+
+import java.lang.reflect.Method;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.scheduling.support.ScheduledMethodRunnable;
+
+/**
+ * What a scheduler runs a task for: the time that its trigger gave, not the time at which it began. So all instances name it alike, although their
+ * clocks differ and some are late.
+ *
+ * @param next empty if the trigger cannot be asked ahead
+ * @param schedule the cron expression; empty if the trigger tells none
+ * @param task as the scheduler's task describes itself
+ */
+public record Firing(Instant time, Optional<Instant> next, String schedule, String task) {
+
+    private static final ThreadLocal<@Nullable Firing> OF_THREAD = new ThreadLocal<>();
+
+    private static final Pattern SCHEDULERS = Pattern.compile(
+            "org\\.springframework\\.scheduling\\.support\\..*Runnable|org\\.quartz\\..*|java\\.util\\.TimerThread"
+                    + "|.*\\$ScheduledFutureTask|.*\\.SimpleAsyncTaskScheduler");
+
+    /** Whether any scheduler runs the present task, also with a period. */
+    public static boolean isOnSchedulerThread() {
+        return current().isPresent()
+                || StackWalker.getInstance()
+                        .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                                .anyMatch(SCHEDULERS.asMatchPredicate()));
+    }
+
+    public static Optional<Firing> current() {
+        return Optional.ofNullable(OF_THREAD.get());
+    }
+
+    void run(Runnable work) {
+        OF_THREAD.set(this);
+        try {
+            work.run();
+        } finally {
+            OF_THREAD.remove();
+        }
+    }
+
+    /** Whether the scheduler itself calls this method. */
+    public boolean calls(Method method) {
+        return task.endsWith("." + method.getName()) && LeaseScope.current().isEmpty();
+    }
+
+    /** Whether the task is code of the application, and not a method that Spring calls by its name. */
+    public static boolean isOfOwnTask() {
+        return LeaseScope.current().isEmpty()
+                && StackWalker.getInstance()
+                        .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                                .noneMatch(name -> name.equals(ScheduledMethodRunnable.class.getName())
+                                        || name.contains("ScheduledAnnotationReactiveSupport")));
+    }
+}

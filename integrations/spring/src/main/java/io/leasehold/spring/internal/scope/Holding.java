@@ -1,0 +1,96 @@
+package io.leasehold.spring.internal.scope;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseLostException;
+import io.leasehold.spring.Leased;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Closes a lease when the last one who needs it has let go: the method, what it has returned, nested calls, and the caller's transactions. */
+public final class Holding {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
+
+    private final Lease lease;
+    private final Runnable onClosed;
+    private final AtomicInteger users = new AtomicInteger(1);
+    private volatile boolean isAtCheck;
+    private volatile boolean hasWorked;
+
+    /** The caller is the first user. */
+    public Holding(Lease lease, Runnable onClosed) {
+        this.lease = lease;
+        this.onClosed = onClosed;
+    }
+
+    public Lease lease() {
+        return lease;
+    }
+
+    /** A permission or a validator is about to decide on a call. */
+    public void checkBegins() {
+        isAtCheck = true;
+    }
+
+    public void checkPassed() {
+        isAtCheck = false;
+    }
+
+    /** From now on, the minimum hold applies, whatever becomes of further calls under this lease. */
+    public void workBegins() {
+        hasWorked = true;
+    }
+
+    /** Only for somebody who is a user already. */
+    public void retain() {
+        users.incrementAndGet();
+    }
+
+    /** Makes the caller a user. False if the last one has let go. */
+    public boolean tryRetain() {
+        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    }
+
+    public void release() {
+        if (users.decrementAndGet() == 0) {
+            try {
+                dropHoldIfRejected();
+                lease.close();
+            } finally {
+                onClosed.run();
+            }
+        }
+    }
+
+    /** As {@link #release}, without blocking. The future never fails. */
+    public CompletableFuture<Void> releaseAsync() {
+        if (users.decrementAndGet() > 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        dropHoldIfRejected();
+        return lease.releaseAsync()
+                .exceptionally(error -> {
+                    LOG.warn(
+                            "the release of {} was not confirmed; the key frees when its ttl has passed: {}",
+                            lease.fence(),
+                            error.toString());
+                    return null;
+                })
+                .thenRun(onClosed)
+                .copy(); // an action does not run if somebody has cancelled its stage before
+    }
+
+    /** Waits for the release, because a corrected call in the same transaction gets the same lease, and needs the hold. */
+    private void dropHoldIfRejected() {
+        if (isAtCheck && !hasWorked) {
+            try {
+                lease.holdAtLeastFor(Duration.ZERO);
+            } catch (LeaseLostException | UnsupportedOperationException e) {
+                LOG.debug("the minimum hold of {} cannot be changed", lease.fence(), e);
+            }
+        }
+    }
+}
