@@ -1,8 +1,7 @@
 package io.leasehold.spring;
 
 import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spring.internal.call.AdviceChain;
-import io.leasehold.spring.internal.leader.ShutdownTimeout;
+import io.leasehold.spring.internal.base.SpringInternals;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.sql.CallableStatement;
@@ -13,7 +12,6 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
@@ -22,13 +20,7 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.aot.hint.annotation.ReflectiveProcessor;
-import org.springframework.context.support.DefaultLifecycleProcessor;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
-import org.springframework.core.task.support.TaskExecutorAdapter;
 import org.springframework.scheduling.TaskScheduler;
-import org.springframework.scheduling.concurrent.ConcurrentTaskExecutor;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.util.ClassUtils;
 
 /** Tells Spring's AOT engine which proxies, members and resources Leasehold finds at run time. The drivers bring their own hints. */
@@ -50,24 +42,7 @@ final class LeaseHints implements RuntimeHintsRegistrar, ReflectiveProcessor {
             hints.proxies().registerJdkProxy(type);
             reflection.registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS);
         }
-        for (Class<?> executor : List.of(
-                ThreadPoolTaskExecutor.class,
-                SimpleAsyncTaskExecutor.class,
-                ThreadPoolTaskScheduler.class,
-                TaskExecutorAdapter.class,
-                ConcurrentTaskExecutor.class)) {
-            reflection.registerType(executor, type -> type.withField("taskDecorator"));
-        }
-        reflection.registerType(TaskExecutorAdapter.class, type -> type.withField("concurrentExecutor"));
-        reflection.registerType(ReflectiveMethodInvocation.class, type -> type.withField(AdviceChain.FIELD));
-        reflection.registerType(
-                DefaultLifecycleProcessor.class,
-                type -> type.withMethod(
-                        ShutdownTimeout.METHOD, TypeReference.listOf(int.class), ExecutableMode.INVOKE));
-        reflection.registerTypeIfPresent(
-                loader,
-                "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
-                MemberCategory.INVOKE_DECLARED_METHODS);
+        SpringInternals.registerHints(reflection, loader);
         reflection.registerType(TypeReference.of("java.net.http.HttpClient"), MemberCategory.INVOKE_PUBLIC_METHODS);
         reflection.registerTypeIfPresent(loader, "io.netty.resolver.dns.DnsAddressResolverGroup");
         // Caffeine loads these by name for a cache with a maximum size

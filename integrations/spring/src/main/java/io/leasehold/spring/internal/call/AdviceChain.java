@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.call;
 
+import io.leasehold.spring.internal.base.SpringInternals;
 import io.leasehold.spring.internal.scope.Holding;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -12,15 +12,9 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
-import org.springframework.util.ReflectionUtils;
 
 /** Runs the advice that follows the lease in one call. All of it runs inside the lease, in the order that the application has given it. */
-public final class AdviceChain {
-
-    /** Is protected, and has no getter. */
-    public static final String FIELD = "interceptorsAndDynamicMethodMatchers";
-
-    private static final Field INTERCEPTORS = interceptorsField();
+final class AdviceChain {
 
     private final ProxyMethodInvocation call;
     private final List<Link> links;
@@ -33,14 +27,8 @@ public final class AdviceChain {
                 advice.stream().map(each -> new Link(each, AdviceKind.of(each))).toList();
     }
 
-    private static Field interceptorsField() {
-        Field field = Objects.requireNonNull(ReflectionUtils.findField(ReflectiveMethodInvocation.class, FIELD), FIELD);
-        ReflectionUtils.makeAccessible(field);
-        return field;
-    }
-
     static AdviceChain after(MethodInterceptor lease, MethodInvocation call) {
-        List<?> all = (List<?>) Objects.requireNonNull(ReflectionUtils.getField(INTERCEPTORS, call));
+        List<?> all = SpringInternals.interceptorsOf(call);
         return new AdviceChain((ProxyMethodInvocation) call, all.subList(all.lastIndexOf(lease) + 1, all.size()));
     }
 

@@ -2,11 +2,10 @@ package io.leasehold.spring.internal.jdbc;
 
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spring.FencedTransactions;
-import java.lang.reflect.Method;
+import io.leasehold.spring.internal.base.SpringInternals;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -16,7 +15,6 @@ import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.util.ReflectionUtils;
 
 /** Borrows a connection for a thread that has one already. If all threads of a pool do that, none comes, so the wait has a limit. */
 final class SecondConnection {
@@ -54,12 +52,6 @@ final class SecondConnection {
 
     /** The route is known only to the calling thread. */
     private static DataSource routed(DataSource source) {
-        if (!(source instanceof AbstractRoutingDataSource)) {
-            return source;
-        }
-        Method target = Objects.requireNonNull(
-                ReflectionUtils.findMethod(AbstractRoutingDataSource.class, "determineTargetDataSource"));
-        ReflectionUtils.makeAccessible(target);
-        return routed((DataSource) Objects.requireNonNull(ReflectionUtils.invokeMethod(target, source)));
+        return source instanceof AbstractRoutingDataSource ? routed(SpringInternals.targetOf(source)) : source;
     }
 }

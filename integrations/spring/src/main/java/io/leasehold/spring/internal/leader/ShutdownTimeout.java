@@ -1,19 +1,15 @@
 package io.leasehold.spring.internal.leader;
 
-import java.lang.reflect.Method;
+import io.leasehold.spring.internal.base.SpringInternals;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.context.support.DefaultLifecycleProcessor;
-import org.springframework.util.ReflectionUtils;
 
 /** Tells how long Spring would wait for a bean's stop callback. Spring Boot sets that with {@code spring.lifecycle.timeout-per-shutdown-phase}. */
 public final class ShutdownTimeout {
-
-    /** Is private, and the timeouts have no getter. */
-    public static final String METHOD = "determineShutdownTimeout";
 
     private static final Duration SPRING_BOOTS_DEFAULT = Duration.ofSeconds(30);
 
@@ -26,13 +22,8 @@ public final class ShutdownTimeout {
     }
 
     Duration of(SmartLifecycle bean) {
-        Method timeout = ReflectionUtils.findMethod(DefaultLifecycleProcessor.class, METHOD, int.class);
-        if (processor instanceof DefaultLifecycleProcessor
-                && timeout != null
-                && timeout.trySetAccessible()
-                && ReflectionUtils.invokeMethod(timeout, processor, bean.getPhase()) instanceof Long millis) {
-            return Duration.ofMillis(Math.max(0, millis));
-        }
-        return SPRING_BOOTS_DEFAULT;
+        return processor instanceof DefaultLifecycleProcessor standard
+                ? SpringInternals.shutdownTimeoutOf(standard, bean.getPhase()).orElse(SPRING_BOOTS_DEFAULT)
+                : SPRING_BOOTS_DEFAULT;
     }
 }

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.scope;
 
 import io.leasehold.spring.CurrentLease;
 import io.leasehold.spring.Leased;
+import io.leasehold.spring.internal.base.SpringInternals;
 import java.util.concurrent.DelayQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.PriorityBlockingQueue;
@@ -12,7 +13,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.task.support.TaskExecutorAdapter;
@@ -45,8 +45,7 @@ public final class ExecutorLeases {
     }
 
     private static TaskDecorator aroundThatOf(Object executor, String name) {
-        DirectFieldAccessor fields = new DirectFieldAccessor(executor); // there is no getter
-        TaskDecorator own = fields.getPropertyValue("taskDecorator") instanceof TaskDecorator set ? set : task -> task;
+        TaskDecorator own = SpringInternals.taskDecoratorOf(executor).orElse(task -> task);
         AtomicBoolean hasWarned = new AtomicBoolean();
         return task -> {
             Runnable plain = own.decorate(task);
@@ -81,8 +80,8 @@ public final class ExecutorLeases {
         } else if (executor instanceof ConcurrentTaskExecutor adapter) {
             return adapter.getConcurrentExecutor();
         }
-        return executor instanceof TaskExecutorAdapter
-                ? new DirectFieldAccessor(executor).getPropertyValue("concurrentExecutor")
+        return executor instanceof TaskExecutorAdapter adapter
+                ? SpringInternals.delegateOf(adapter).orElse(null)
                 : null;
     }
 
