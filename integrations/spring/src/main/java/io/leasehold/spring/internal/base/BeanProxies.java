@@ -8,7 +8,7 @@ import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
 import org.springframework.core.NativeDetector;
 import org.springframework.util.ClassUtils;
 
-/** Intercepts one method of a bean of somebody else. */
+/** Wraps one of the application's beans in a proxy that intercepts one method. */
 public final class BeanProxies {
 
     private BeanProxies() {}

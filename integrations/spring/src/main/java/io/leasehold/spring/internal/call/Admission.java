@@ -10,8 +10,8 @@ import io.leasehold.spring.LeaseSkippedEvent.Reason;
 import io.leasehold.spring.LeaseSpecs;
 import io.leasehold.spring.Leased;
 import io.leasehold.spring.internal.method.LeasedMethod;
-import io.leasehold.spring.internal.scope.Firing;
 import io.leasehold.spring.internal.scope.LeaseScope;
+import io.leasehold.spring.internal.scope.TriggeredRun;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 
-/** Decides whether a call of a {@link Leased} method runs, and acquires its lease. A {@link ScheduledJob} decides for a firing. */
+/** Decides whether a call of a {@link Leased} method runs, and acquires its lease. A {@link ScheduledJob} decides for a scheduled run. */
 public final class Admission {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
@@ -93,18 +93,18 @@ public final class Admission {
     record Request(LeasedMethod method, String key, Runnable validation) {}
 
     /** Blocks. Empty if the method is skipped. */
-    Optional<Lease> admit(Request request, Optional<Firing> firing) throws InterruptedException {
+    Optional<Lease> admit(Request request, Optional<TriggeredRun> scheduledRun) throws InterruptedException {
         Call call = new Call(request);
         try {
-            return firing.isPresent()
-                    ? call.acquireFor(firing.get())
+            return scheduledRun.isPresent()
+                    ? call.acquireFor(scheduledRun.get())
                     : Optional.of(call.acquire(call.spec(), request.method().waitFor()));
         } catch (LeaseHeldByOtherException e) {
-            return call.refused(e, firing.isPresent());
+            return call.refused(e, scheduledRun.isPresent());
         }
     }
 
-    /** As {@link #admit} for a call that is no firing. Cancelling the future ends the wait. */
+    /** As {@link #admit} for a call that is no scheduled run. Cancelling the future ends the wait. */
     Asked admitLater(Request request) {
         Call call = new Call(request);
         return new Asked(call.acquireAsync(), refusal -> call.refused(refusal, false));
@@ -117,7 +117,7 @@ public final class Admission {
         private final LeasedMethod method;
         private final String key;
         private final Runnable validation;
-        private boolean isFiring;
+        private boolean isScheduledRun;
 
         private Call(Request request) {
             this.method = request.method();
@@ -136,7 +136,7 @@ public final class Admission {
         private LeaseSpec spec() {
             LeaseSpec spec = method.spec(defaults());
             spec = spec.atMostFor().or(() -> atMostFor).map(spec::atMostFor).orElse(spec);
-            spec = method.isShortLived() && !isFiring ? spec.shortLived() : spec;
+            spec = method.isShortLived() && !isScheduledRun ? spec.shortLived() : spec;
             return method.hasPeriod() && !client.get().isLockService()
                     ? spec.attributes(job(spec).build().spec().attributes())
                     : spec;
@@ -163,13 +163,15 @@ public final class Admission {
                     : client.get().acquireAsync(spec(), method.waitFor());
         }
 
-        private Optional<Lease> acquireFor(Firing firing) throws InterruptedException {
-            isFiring = true;
+        private Optional<Lease> acquireFor(TriggeredRun scheduledRun) throws InterruptedException {
+            isScheduledRun = true;
             if (isStopping) {
                 return skip(Reason.STOPPING);
             }
-            ScheduledJob.Builder job =
-                    job(spec()).schedule(firing.schedule()).instance(instance).clock(clock);
+            ScheduledJob.Builder job = job(spec())
+                    .schedule(scheduledRun.schedule())
+                    .instance(instance)
+                    .clock(clock);
             boolean isAlone = isSoleCronJob(method);
             if (!isAlone) {
                 job.sharingKey();
@@ -177,20 +179,21 @@ public final class Admission {
             if (method.hasPermits()) {
                 job.permits(method.permits()).permitsChangingFrom(method.formerPermits());
             }
-            // the next firing may come from another schedule, and must find the key free
+            // the next scheduled run may come from another schedule, and must find the key free
             boolean knowsNext = !isAlone || method.hasPermits() || !method.hasSeveralCrons();
             return job.build()
-                    .acquire(firing.time(), knowsNext ? firing.next().orElse(null) : null)
+                    .acquire(
+                            scheduledRun.time(), knowsNext ? scheduledRun.next().orElse(null) : null)
                     .or(() -> skip(Reason.RUN_ELSEWHERE));
         }
 
-        private Optional<Lease> refused(LeaseHeldByOtherException refusal, boolean isFiring) {
+        private Optional<Lease> refused(LeaseHeldByOtherException refusal, boolean isScheduledRun) {
             validation.run();
-            if (!method.skipsIfTaken(isFiring)) {
+            if (!method.skipsIfTaken(isScheduledRun)) {
                 throw refusal;
             }
             boolean isSurprising = !method.waitFor().isZero() || LeaseScope.hasInherited(method.scopeOf(key));
-            Consumer<String> log = isSurprising ? LOG::warn : isFiring ? LOG::info : LOG::debug;
+            Consumer<String> log = isSurprising ? LOG::warn : isScheduledRun ? LOG::info : LOG::debug;
             String skipped = method.method().getName() + " is skipped: " + refusal.getMessage();
             if (!warnedOfSkips.contains(method.method())
                     && method.isSkippedUnasked()

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
-/** Tells what an interceptor of a {@link Leased} method does before it proceeds. */
+/** Classifies an interceptor of a {@link Leased} method by what it does before it proceeds. */
 enum AdviceKind {
     /** Spring Security decides whether the caller may make the call. */
     PERMISSION,

@@ -22,7 +22,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
-/** The reactive transaction around one subscription. It keeps that subscription's lease, so that the next holder sees the commit. Thread-safe. */
+/** Keeps a subscription's lease until the reactive transaction around it has ended, so that the next holder sees the commit. Thread-safe. */
 final class CallerTransaction implements TransactionSynchronization {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leased.class);

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The leases that a reactive transaction keeps although their methods have ended. Its further calls with the same key take turns with them. They would
- * otherwise wait for a release that waits for them. Thread-safe.
+ * Lends the leases that a reactive transaction keeps after their methods have ended to its further calls with the same key, one call at a time. Those
+ * calls would otherwise wait for a release that waits for them. Thread-safe.
  */
 final class IdleLeases {
 

@@ -10,8 +10,8 @@ import java.util.Map;
 /** Keeps one {@link Permits} for each name, because it remembers which permits were free. Thread-safe. */
 final class KnownPermits {
 
-    /** Keys with an expression have no limit, so the names that were not used for the longest time go. */
-    private static final int MOST_NAMES = 1_024;
+    /** Keys with an expression have no limit, so the least recently used names are evicted. */
+    private static final int MAX_NAMES = 1_024;
 
     private final Map<Name, Permits> byName = new LinkedHashMap<>();
 
@@ -23,7 +23,7 @@ final class KnownPermits {
         Permits known = byName.remove(name);
         Permits permits = known != null ? known.withSpec(spec) : Permits.of(client, spec, method.permits());
         byName.put(name, permits);
-        if (byName.size() > MOST_NAMES) {
+        if (byName.size() > MAX_NAMES) {
             byName.remove(byName.keySet().iterator().next());
         }
         return permits.changingFrom(method.formerPermits());

@@ -94,7 +94,7 @@ public final class LeasedInterceptor implements MethodInterceptor {
         RunningCalls.Call running = calls.begin();
         Optional<Lease> lease = Optional.empty();
         try {
-            lease = admission.admit(request, method.firing());
+            lease = admission.admit(request, method.scheduledRun());
         } catch (InterruptedException e) {
             if (passesInterruptedException(call)) {
                 throw e;

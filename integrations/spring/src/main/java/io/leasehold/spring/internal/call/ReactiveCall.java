@@ -5,10 +5,10 @@ import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LossReason;
 import io.leasehold.spring.Leased;
 import io.leasehold.spring.internal.method.LeasedMethod;
-import io.leasehold.spring.internal.scope.Firing;
 import io.leasehold.spring.internal.scope.Holding;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import io.leasehold.spring.internal.scope.LeaseScope.Own;
+import io.leasehold.spring.internal.scope.TriggeredRun;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
-/** A call of a {@link Leased} method that does its work for each subscriber. Each subscription has a lease, and blocks no event loop for it. */
+/** Runs a call of a reactive {@link Leased} method once for each subscriber. Each subscription has a lease, and blocks no event loop for it. */
 final class ReactiveCall {
 
     private final AdviceChain advice;
@@ -162,7 +162,7 @@ final class ReactiveCall {
     private final class Subscription {
         private final Optional<CallerTransaction> transaction;
 
-        /** Comes from the store or from the transaction. Empty if the firing is skipped, or the subscriber has left. */
+        /** Comes from the store or from the transaction. Empty if the scheduled run is skipped, or the subscriber has left. */
         private final CompletableFuture<Optional<Holding>> granted = new CompletableFuture<>();
 
         private final Consumer<LeaseHeldByOtherException> onRefusal;
@@ -203,8 +203,10 @@ final class ReactiveCall {
 
         private Admission.Asked ask() {
             try {
-                Optional<Firing> firing = method.firing();
-                return firing.isPresent() ? admitted(admission.admit(request, firing)) : admission.admitLater(request);
+                Optional<TriggeredRun> scheduledRun = method.scheduledRun();
+                return scheduledRun.isPresent()
+                        ? admitted(admission.admit(request, scheduledRun))
+                        : admission.admitLater(request);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return failed(e);
@@ -213,7 +215,7 @@ final class ReactiveCall {
             }
         }
 
-        /** A firing is on the scheduler's thread, which may block. */
+        /** A scheduled run is on the scheduler's thread, which may block. */
         private Admission.Asked admitted(Optional<Lease> lease) {
             return new Admission.Asked(CompletableFuture.completedFuture(lease.orElse(null)), refusal -> {});
         }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of {@link Leased} methods that ask for a lease or have one. An application that stops waits for them. Thread-safe. */
+/** Tracks the calls of {@link Leased} methods that ask for a lease or have one, so that a shutdown can wait for them. Thread-safe. */
 final class RunningCalls {
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();

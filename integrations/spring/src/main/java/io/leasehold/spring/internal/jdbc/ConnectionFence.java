@@ -266,7 +266,7 @@ public final class ConnectionFence {
         } catch (StaleTokenException e) {
             return Optional.of(e);
         } catch (SQLException e) {
-            if (DatabaseGate.isPassing(e)) {
+            if (DatabaseGate.isTransient(e)) {
                 throw e;
             }
             return Optional.of(failed(e)); // a replica, or a user who may only read
@@ -333,7 +333,7 @@ public final class ConnectionFence {
                 refuse(stale);
             }
             if (transaction.refusal != null || needsConfirmation()) {
-                DatabaseGate.despite(e, connection::rollback);
+                DatabaseGate.cleanUpAfter(e, connection::rollback);
             }
             rolledBack();
             throw e;

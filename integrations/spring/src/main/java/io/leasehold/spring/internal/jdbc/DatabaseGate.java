@@ -24,15 +24,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The two steps of {@link JdbcFencingGate} on one connection of the application. Each wait has a limit, and a long one is logged. */
+/** Announces and confirms fences at the {@link JdbcFencingGate}, on one connection of the application. Each wait has a limit, and a long one is logged. */
 final class DatabaseGate {
 
     private static final Logger LOG = LoggerFactory.getLogger(FencedTransactions.class);
     private static final Duration NOTABLE_WAIT = Duration.ofSeconds(1);
-    private static final int TRIES = 3;
+    private static final int MAX_TRIES = 3;
 
     /** SQL states of a lost connection, a conflict, a cancelled statement and a lock that was not granted. */
-    private static final String PASSING = "08...|40...|57...|70100|55P03|HYT00";
+    private static final String TRANSIENT_STATES = "08...|40...|57...|70100|55P03|HYT00";
 
     private static final int LOCK_WAIT_TIMEOUT_OF_MYSQL = 1205;
 
@@ -60,7 +60,7 @@ final class DatabaseGate {
         return product.equals("MariaDB") || product.equals("MySQL");
     }
 
-    /** Throws if the driver believes in a transaction while the server commits each statement. A write would then last before it is confirmed. */
+    /** Throws if the driver reports an open transaction while the server commits each statement. A write would then last before it is confirmed. */
     void requireTransactionOfServer() throws SQLException {
         if (isMySql() && !connection.getAutoCommit() && InnoDbSessions.hasAutoCommit(connection)) {
             InnoDbSessions.requireExplicitTransaction(connection);
@@ -72,11 +72,11 @@ final class DatabaseGate {
         return product.equals("SQLite");
     }
 
-    /** Whether an error says nothing about whether this database can have a gate. */
-    static boolean isPassing(SQLException e) {
+    /** Whether a later try may succeed. Such an error does not mean that this database cannot have a gate. */
+    static boolean isTransient(SQLException e) {
         return e instanceof SQLTransientException
                 || e instanceof SQLRecoverableException
-                || String.valueOf(e.getSQLState()).matches(PASSING)
+                || String.valueOf(e.getSQLState()).matches(TRANSIENT_STATES)
                 || e.getErrorCode() == LOCK_WAIT_TIMEOUT_OF_MYSQL;
     }
 
@@ -87,11 +87,11 @@ final class DatabaseGate {
                 return;
             }
         } catch (SQLException e) {
-            if (isPassing(e)) {
+            if (isTransient(e)) {
                 throw e;
             }
             createTable();
-        } catch (UnsafeBackendException e) { // the table confuses two keys, which this mends
+        } catch (UnsafeBackendException e) { // the table confuses two keys, which the migration fixes
             createTable();
         }
         for (int tries = 1; ; tries++) {
@@ -99,13 +99,13 @@ final class DatabaseGate {
                 writable(() -> inTransaction(() -> waiting(fence, () -> gate.announce(fence))));
                 return;
             } catch (SQLException e) {
-                if (tries == TRIES
+                if (tries == MAX_TRIES
                         || !String.valueOf(e.getSQLState())
                                 .startsWith("40")) { // workers of one lease may come together
                     throw e;
                 }
             } catch (LeaseUnavailableException e) {
-                if (tries == TRIES || e.getCause() != null) { // with a cause, the wait has timed out
+                if (tries == MAX_TRIES || e.getCause() != null) { // with a cause, the wait has timed out
                     throw e;
                 }
             }
@@ -165,7 +165,7 @@ final class DatabaseGate {
         try {
             step.run();
         } catch (SQLException | RuntimeException e) {
-            despite(e, () -> connection.rollback(before));
+            cleanUpAfter(e, () -> connection.rollback(before));
             throw e;
         }
         connection.releaseSavepoint(before);
@@ -219,7 +219,7 @@ final class DatabaseGate {
             step.run();
             connection.commit();
         } catch (SQLException | RuntimeException | Error e) {
-            despite(e, () -> {
+            cleanUpAfter(e, () -> {
                 connection.rollback();
                 connection.setAutoCommit(commitsItself);
             });
@@ -242,7 +242,7 @@ final class DatabaseGate {
     }
 
     /** Cleans up after an error, which stays the one that the caller sees. */
-    static void despite(Throwable error, Step cleanUp) {
+    static void cleanUpAfter(Throwable error, Step cleanUp) {
         try {
             cleanUp.run();
         } catch (SQLException e) {
@@ -256,7 +256,7 @@ final class DatabaseGate {
             step.run();
         } catch (SQLException e) {
             if (since(start).compareTo(NOTABLE_WAIT.dividedBy(2)) < 0
-                    || !isPassing(e)
+                    || !isTransient(e)
                     || String.valueOf(e.getSQLState()).matches("08...|40...")) {
                 throw e;
             }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
-/** Shows a {@link ConnectionFence} what the application does with a connection and its statements. */
+/** Wraps a connection and its statements, and reports the application's calls to a {@link ConnectionFence}. */
 public final class FencedConnection implements InvocationHandler {
 
     private final Connection target;

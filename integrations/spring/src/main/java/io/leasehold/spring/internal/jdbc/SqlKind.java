@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a statement may do, as far as its text tells. In doubt, it writes. */
+/** Classifies a SQL statement by its text. A statement that is not recognised counts as a write. */
 enum SqlKind {
 
     /** Changes settings or savepoints, perhaps also which database the following statements mean. */

@@ -24,7 +24,7 @@ public final class BeanStop {
     private BeanStop(Lifecycle bean, CompletableFuture<?> stopped, Duration timeout) {
         this.bean = bean;
         this.stopped = stopped;
-        this.deadline = new Deadline(timeout, LeaseClock.system()); // as Spring's, also if a test's clock stands still
+        this.deadline = new Deadline(timeout, LeaseClock.system()); // as Spring's, also if a test's clock is paused
     }
 
     /** Blocks for as long as the bean's method does. Throws nothing, so that a bean that fails keeps no other running. */

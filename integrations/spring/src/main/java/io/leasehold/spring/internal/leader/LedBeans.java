@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.springframework.context.Lifecycle;
 
 /**
- * The {@link LeaderOnly} beans of one key during one leadership. The election's thread starts them, and stops them in the reverse order. After a loss,
+ * Starts the {@link LeaderOnly} beans of one leadership on the election's thread, and stops them in the reverse order. After a loss,
  * another instance is about to lead, so further threads stop the beans that would wait behind a slow one.
  */
 public final class LedBeans {

@@ -8,7 +8,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 
-/** Tells how long Spring would wait for a bean's stop callback. Spring Boot sets that with {@code spring.lifecycle.timeout-per-shutdown-phase}. */
+/** Finds out how long Spring would wait for a bean's stop callback. Spring Boot sets that with {@code spring.lifecycle.timeout-per-shutdown-phase}. */
 public final class ShutdownTimeout {
 
     private static final Duration SPRING_BOOTS_DEFAULT = Duration.ofSeconds(30);

@@ -23,7 +23,10 @@ import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
 
-/** The key of a {@link Leased} method. To Spring, an unknown variable is null and null is no text, which would give all callers the same key. */
+/**
+ * Parses the key of a {@link Leased} method, and evaluates it for each call. It refuses unknown variables and null values, which Spring would turn into
+ * empty text, and so into the same key for all callers.
+ */
 public final class KeyExpression {
 
     private static final Object NO_ROOT = new Object();

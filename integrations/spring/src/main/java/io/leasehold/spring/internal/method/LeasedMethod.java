@@ -7,8 +7,8 @@ import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.spring.LeaseSetupException;
 import io.leasehold.spring.Leased;
-import io.leasehold.spring.internal.scope.Firing;
 import io.leasehold.spring.internal.scope.LeaseScope;
+import io.leasehold.spring.internal.scope.TriggeredRun;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -35,7 +35,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.util.ClassUtils;
 
-/** What a {@link Leased} method asks for. Read once, when the application starts, so that mistakes are found then. */
+/** Reads and validates the annotations of one {@link Leased} method. That happens once, at startup, so that mistakes are found early. */
 public final class LeasedMethod {
 
     private static final String MONO = "reactor.core.publisher.Mono";
@@ -303,25 +303,25 @@ public final class LeasedMethod {
     public boolean isSkippedUnasked() {
         // a reactive call learns of its refusal on another thread than the scheduler's
         boolean mayBeScheduled = kind != Kind.BLOCKING && (hasCron() || hasPeriod);
-        return ifTaken == Leased.IfTaken.DEFAULT && !mayBeScheduled && !Firing.isOnSchedulerThread();
+        return ifTaken == Leased.IfTaken.DEFAULT && !mayBeScheduled && !TriggeredRun.isOnSchedulerThread();
     }
 
     public boolean hasPeriod() {
         return hasPeriod;
     }
 
-    /** The firing that a call on this thread is the run of. Code of the application that relies on each call, by waiting or by a result, gets each. */
-    public Optional<Firing> firing() {
-        return Firing.current()
-                .filter(firing ->
-                        waitFor.isEmpty() && (firing.calls(method) || (skipsIfTaken(false) && Firing.isOfOwnTask())));
+    /** Returns the scheduled run that a call on this thread performs. Code of the application that relies on each call, by waiting or by a result, gets each. */
+    public Optional<TriggeredRun> scheduledRun() {
+        return TriggeredRun.current()
+                .filter(scheduledRun -> waitFor.isEmpty()
+                        && (scheduledRun.calls(method) || (skipsIfTaken(false) && TriggeredRun.isOfOwnTask())));
     }
 
-    public boolean skipsIfTaken(boolean isFiring) {
+    public boolean skipsIfTaken(boolean isScheduledRun) {
         return switch (ifTaken) {
             case SKIP -> true;
             case THROW -> false;
-            case DEFAULT -> isFiring || (returnsNothing() && !isWaitingListener);
+            case DEFAULT -> isScheduledRun || (returnsNothing() && !isWaitingListener);
         };
     }
 

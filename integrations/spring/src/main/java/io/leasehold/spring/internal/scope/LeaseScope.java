@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
-/** The leases of one thread. All of them fence its writes. */
+/** Tracks the leases of one thread. All of them fence its writes. */
 public final class LeaseScope {
 
     public static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
@@ -89,7 +89,7 @@ public final class LeaseScope {
         return scope == null ? List.of() : scope.entries;
     }
 
-    private void forgetIfEmpty() {
+    private void removeIfEmpty() {
         if (entries.isEmpty() && unfencedCalls == 0 && OF_THREAD.get() == this) {
             OF_THREAD.remove();
         }
@@ -158,7 +158,7 @@ public final class LeaseScope {
     private void removeAfterTransactions(Entry entry, Runnable then) {
         Runnable end = () -> {
             entries.remove(entry);
-            forgetIfEmpty();
+            removeIfEmpty();
             then.run();
         };
         if (HAS_TRANSACTIONS) {
@@ -214,7 +214,7 @@ public final class LeaseScope {
         scope.unfencedCalls++;
         return () -> {
             scope.unfencedCalls--;
-            scope.forgetIfEmpty();
+            scope.removeIfEmpty();
         };
     }
 
@@ -240,7 +240,7 @@ public final class LeaseScope {
             return () -> {
                 scope.entries.removeAll(added);
                 scope.unfencedCalls -= unfenced;
-                scope.forgetIfEmpty();
+                scope.removeIfEmpty();
             };
         }
     }

@@ -14,7 +14,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Knows the transactions in which the calling thread can write. Spring's synchronizations know only the innermost one, although that of another
+ * Tracks the transactions in which the calling thread can write. Spring's synchronizations know only the innermost one, although that of another
  * transaction manager stays usable. So each manager gets an instance as its listener.
  */
 public final class OpenTransactions implements TransactionExecutionListener {

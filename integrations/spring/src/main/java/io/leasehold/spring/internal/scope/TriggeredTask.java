@@ -19,7 +19,7 @@ import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.scheduling.support.PeriodicTrigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
 
-/** Stands between a scheduler and a task with its trigger, and tells the task's thread which {@link Firing} it runs for. */
+/** Stands between a scheduler and a task with its trigger, and tells the task's thread which {@link TriggeredRun} it performs. */
 public final class TriggeredTask implements SchedulingAwareRunnable, Trigger {
 
     private final Runnable task;
@@ -41,7 +41,7 @@ public final class TriggeredTask implements SchedulingAwareRunnable, Trigger {
 
     private static @Nullable Object schedule(MethodInvocation call) throws Throwable {
         @Nullable Object[] arguments = call.getArguments();
-        // a period begins when its instance starts, so no two instances share a firing
+        // a period begins when its instance starts, so no two instances share a scheduled run
         if (arguments.length == 2
                 && arguments[0] instanceof Runnable task
                 && arguments[1] instanceof Trigger trigger
@@ -80,7 +80,7 @@ public final class TriggeredTask implements SchedulingAwareRunnable, Trigger {
         Optional<Instant> time =
                 Optional.ofNullable(planned.poll()).filter(instant -> instant.get(ChronoField.NANO_OF_SECOND) == 0);
         time.ifPresentOrElse(
-                instant -> new Firing(instant, after(instant), schedule(), task.toString()).run(task), task);
+                instant -> new TriggeredRun(instant, after(instant), schedule(), task.toString()).run(task), task);
     }
 
     private String schedule() {

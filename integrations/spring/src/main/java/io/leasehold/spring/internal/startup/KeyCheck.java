@@ -189,9 +189,9 @@ final class KeyCheck {
         return found.reduce((one, other) -> Object.class);
     }
 
-    private void report(boolean isCertain, String problem, String cure) {
+    private void report(boolean isCertain, String problem, String fix) {
         LeaseSetupException mistake = new LeaseSetupException(
-                "the key \"" + key.text() + "\" of " + ClassUtils.getQualifiedMethodName(method) + " " + problem, cure);
+                "the key \"" + key.text() + "\" of " + ClassUtils.getQualifiedMethodName(method) + " " + problem, fix);
         if (isCertain) {
             throw mistake;
         }

@@ -14,7 +14,7 @@ import java.time.Duration;
 public final class StoreLimits {
 
     /** The lowest minimum of the bundled stores. It stands in while the client is not connected. */
-    private static final Duration LOWEST_MINIMUM_TTL = Duration.ofMillis(50);
+    private static final Duration FALLBACK_MIN_TTL = Duration.ofMillis(50);
 
     private StoreLimits() {}
 
@@ -52,7 +52,7 @@ public final class StoreLimits {
             requirePlainLock(spec, user);
         }
         boolean isConnected = traits.withdrawn().size() < Capability.values().length;
-        Duration minimum = isConnected ? traits.smallestTtl() : LOWEST_MINIMUM_TTL;
+        Duration minimum = isConnected ? traits.smallestTtl() : FALLBACK_MIN_TTL;
         if (spec.ttl().compareTo(minimum) < 0) {
             throw new LeaseSetupException(
                     "the ttl of " + user + " is " + Durations.text(spec.ttl()) + "; the store's minimum is "

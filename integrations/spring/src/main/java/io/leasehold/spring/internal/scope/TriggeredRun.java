@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
 /**
- * What a scheduler runs a task for: the time that its trigger gave, not the time at which it began. So all instances name it alike, although their
- * clocks differ and some are late.
+ * Identifies the scheduled run that a thread performs, by the time that its trigger gave and not the time at which it began. So all instances name
+ * the run alike, although their clocks differ and some are late.
  *
  * @param next empty if the trigger cannot be asked ahead
  * @param schedule the cron expression; empty if the trigger tells none
  * @param task as the scheduler's task describes itself
  */
-public record Firing(Instant time, Optional<Instant> next, String schedule, String task) {
+public record TriggeredRun(Instant time, Optional<Instant> next, String schedule, String task) {
 
-    private static final ThreadLocal<@Nullable Firing> OF_THREAD = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable TriggeredRun> OF_THREAD = new ThreadLocal<>();
 
     private static final Pattern SCHEDULERS = Pattern.compile(
             "org\\.springframework\\.scheduling\\.support\\..*Runnable|org\\.quartz\\..*|java\\.util\\.TimerThread"
@@ -31,7 +31,7 @@ public record Firing(Instant time, Optional<Instant> next, String schedule, Stri
                                 .anyMatch(SCHEDULERS.asMatchPredicate()));
     }
 
-    public static Optional<Firing> current() {
+    public static Optional<TriggeredRun> current() {
         return Optional.ofNullable(OF_THREAD.get());
     }
 

@@ -15,15 +15,15 @@ import org.springframework.scheduling.Trigger;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
 
-class FiringTest {
+class TriggeredRunTest {
 
     /** What a task learns whose run is planned at that time. */
-    private static Optional<Firing> plannedAt(String now, Trigger trigger) {
-        AtomicReference<Optional<Firing>> seen = new AtomicReference<>();
-        TriggeredTask task = new TriggeredTask(() -> seen.set(Firing.current()), trigger);
+    private static Optional<TriggeredRun> plannedAt(String now, Trigger trigger) {
+        AtomicReference<Optional<TriggeredRun>> seen = new AtomicReference<>();
+        TriggeredTask task = new TriggeredTask(() -> seen.set(TriggeredRun.current()), trigger);
         task.nextExecution(new SimpleTriggerContext(Clock.fixed(Instant.parse(now), ZoneOffset.UTC)));
         task.run();
-        assertThat(Firing.current()).isEmpty();
+        assertThat(TriggeredRun.current()).isEmpty();
         return seen.get();
     }
 
@@ -37,19 +37,19 @@ class FiringTest {
         "* * * * * *, 2026-12-23T01:00:06.300Z, 2026-12-23T01:00:07Z",
         "0 0 0 29 2 *, 2026-12-23T00:00:00Z, 2028-02-28T23:00:00Z"
     })
-    void aFiringHasTheTimeThatTheExpressionGivesWheneverItRuns(String expression, String now, Instant time) {
-        assertThat(plannedAt(now, cron(expression)).map(Firing::time)).contains(time);
+    void aScheduledRunHasTheTimeThatTheExpressionGivesWheneverItRuns(String expression, String now, Instant time) {
+        assertThat(plannedAt(now, cron(expression)).map(TriggeredRun::time)).contains(time);
     }
 
     @ParameterizedTest
     @CsvSource({"0 0 2 * * *, 2026-12-24T01:00:00Z", "*/10 * * * * *, 2026-12-23T01:00:10Z"})
-    void aFiringKnowsTheNextOne(String expression, Instant next) {
-        assertThat(plannedAt("2026-12-23T00:59:59.500Z", cron(expression)).flatMap(Firing::next))
+    void aScheduledRunKnowsTheNextOne(String expression, Instant next) {
+        assertThat(plannedAt("2026-12-23T00:59:59.500Z", cron(expression)).flatMap(TriggeredRun::next))
                 .contains(next);
     }
 
     @Test
-    void aTriggerThatCountsFromNowHasNoFirings() {
+    void aTriggerThatCountsFromNowHasNoScheduledRuns() {
         assertThat(plannedAt(
                         "2026-12-23T12:00:00.123Z",
                         context -> context.getClock().instant().plusSeconds(5)))
