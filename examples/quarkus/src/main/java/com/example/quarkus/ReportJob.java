@@ -27,7 +27,7 @@ class ReportJob {
         job = ScheduledJob.of(leases, LeaseSpec.of("report").ttl(ttl));
     }
 
-    @Scheduled(cron = "0/5 * * * * ?")
+    @Scheduled(cron = "0/5 * * * * ?", concurrentExecution = Scheduled.ConcurrentExecution.SKIP)
     synchronized void report(ScheduledExecution execution) throws InterruptedException {
         Instant scheduledTime = execution.getScheduledFireTime();
         Instant nextTime = execution.getTrigger().getNextFireTime();

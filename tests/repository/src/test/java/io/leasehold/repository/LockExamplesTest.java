@@ -52,7 +52,7 @@ class LockExamplesTest {
         });
     }
 
-    final LeaseLocks locks = LeaseLocks.of(leases);
+    final LeaseLocks locks = LeaseLocks.of(leases, key -> LeaseSpec.of(key).shortLived());
 
     void shipOrder(long orderId) {
         LeaseLock lock = locks.get("order/" + orderId);

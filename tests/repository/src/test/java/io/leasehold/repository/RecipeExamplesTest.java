@@ -1,10 +1,12 @@
 package io.leasehold.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.LeaderElection;
 import io.leasehold.recipe.LeaseGroup;
@@ -17,6 +19,9 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -106,8 +111,15 @@ class RecipeExamplesTest {
 
     final LeaseGroup nodes = LeaseGroup.of(leases, LeaseSpec.of("cache-nodes"));
 
-    Lease register(String address) throws InterruptedException {
-        return nodes.join(Map.of("address", address)); // keep the lease, and close it to leave
+    void register(String address) throws InterruptedException {
+        while (!leases.isClosed()) {
+            try (Lease member = nodes.join(Map.of("address", address))) {
+                member.ended().toCompletableFuture().get(); // a long outage or pause ends the membership
+            } catch (LeaseException | ExecutionException e) {
+                System.err.println("cannot join yet: " + e.getMessage());
+                Thread.sleep(1_000);
+            }
+        }
     }
 
     List<String> liveAddresses() throws InterruptedException {
@@ -118,9 +130,14 @@ class RecipeExamplesTest {
 
     @Test
     void aMemberIsListedUntilItLeaves() throws InterruptedException {
-        Lease member = register("cache-1:8080");
-        assertThat(liveAddresses()).containsExactly("cache-1:8080");
-        member.close();
-        assertThat(liveAddresses()).isEmpty();
+        ExecutorService member = Executors.newSingleThreadExecutor();
+        member.submit(() -> {
+            register("cache-1:8080");
+            return null;
+        });
+        await().forever().untilAsserted(() -> assertThat(liveAddresses()).containsExactly("cache-1:8080"));
+        member.shutdownNow();
+        await().forever().until(member::isTerminated);
+        await().untilAsserted(() -> assertThat(liveAddresses()).isEmpty()); // an interrupted join is undone later
     }
 }

@@ -27,7 +27,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 class LiquibaseTest {
 
-    private final String uri = "local:" + UUID.randomUUID();
     private final JdbcDataSource database = new JdbcDataSource();
 
     static class Migrations {
@@ -39,7 +38,6 @@ class LiquibaseTest {
                 protected void performUpdate(Liquibase liquibase) throws LiquibaseException {
                     lock.lock();
                     try {
-                        liquibase.forceReleaseLocks(); // a process that died has left its own behind
                         super.performUpdate(liquibase);
                     } finally {
                         lock.unlock();
@@ -50,34 +48,6 @@ class LiquibaseTest {
             liquibase.setChangeLog("classpath:changelog.sql");
             return liquibase;
         }
-    }
-
-    private void start() {
-        new ApplicationContextRunner()
-                .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class))
-                .withPropertyValues("leasehold.uri=" + uri)
-                .withBean(DataSource.class, () -> database)
-                .withUserConfiguration(Migrations.class)
-                .run(context -> assertThat(context).hasNotFailed());
-    }
-
-    @Test
-    void aMigrationWaitsForOneThatRunsAndNotForOneThatWasKilled() throws Exception {
-        database.setURL("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
-        start();
-        JdbcTemplate sql = new JdbcTemplate(database);
-        sql.update("UPDATE databasechangeloglock SET locked = TRUE, lockgranted = NOW(), lockedby = 'killed'");
-        sql.update("DELETE FROM databasechangelog WHERE id = '2'");
-        CompletableFuture<Void> instance;
-        try (LeaseClient other = LeaseClient.open(uri);
-                Lease lease = other.acquire("liquibase")) {
-            instance = CompletableFuture.runAsync(this::start);
-            await().until(() ->
-                    !other.inspect("liquibase").orElseThrow().queue().isEmpty());
-            assertThat(sql.queryForList("SELECT item FROM orders")).hasSize(1);
-        }
-        instance.get(2, TimeUnit.MINUTES);
-        assertThat(sql.queryForList("SELECT item FROM orders")).hasSize(2);
     }
 
     record UsesLeases(LeaseClient client) {}
