@@ -49,7 +49,7 @@ class BusyBoxProcessTest {
     }
 
     private RunningCommand start(String command, String ttl, String script) {
-        RunningCommand running = RunningCommand.start(
+        RunningCommand running = RunningCommand.startJob(
                 directory,
                 Path.of("/dev/null"),
                 Map.of("PATH", directory + "/tools"),

@@ -53,7 +53,7 @@ class CounterProcessTest {
     void writeTheScripts() throws IOException {
         leasehold = Files.writeString(
                 directory.resolve("leasehold"),
-                "#!/bin/sh\nexec '" + String.join("' '", RunningCommand.commandLine()) + "' \"$@\"\n");
+                "#!/bin/sh\nexec '" + String.join("' '", RunningCommand.jobLine()) + "' \"$@\"\n");
         assertThat(leasehold.toFile().setExecutable(true)).isTrue();
         Files.writeString(directory.resolve("increment.sh"), INCREMENT);
         Files.writeString(directory.resolve("counter"), "0\n");
@@ -65,7 +65,7 @@ class CounterProcessTest {
     }
 
     private RunningCommand exec(String ttl, String script) {
-        RunningCommand command = RunningCommand.start(
+        RunningCommand command = RunningCommand.startJob(
                 directory,
                 "exec",
                 "--provider",
@@ -166,6 +166,7 @@ class CounterProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void control_withoutTheGateAStoppedHolderOverwritesAnAcknowledgedWrite() throws Exception {
         stoppedInTheMiddle("");
         assertThat(acknowledged()).isEqualTo(2);

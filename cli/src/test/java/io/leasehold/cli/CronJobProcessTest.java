@@ -28,7 +28,7 @@ class CronJobProcessTest {
         args.addAll(List.of(options.split(" ")));
         args.addAll(List.of(
                 "report", "--", "sh", "-c", "expr \"${LEASEHOLD_TOKEN%-*}\" + 0 >>" + directory.resolve("runs")));
-        try (RunningCommand command = RunningCommand.start(directory, args.toArray(String[]::new))) {
+        try (RunningCommand command = RunningCommand.startJob(directory, args.toArray(String[]::new))) {
             return command.exitCode();
         }
     }
@@ -43,14 +43,24 @@ class CronJobProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void aHostThatIsToldToWaitRunsAfterTheTime() throws InterruptedException {
         assertThat(exec("leases", "--at-least-for 2s")).isZero();
         assertThat(exec("leases", "--at-least-for 2s --wait 1m")).isZero();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"old", "new"})
-    void theLineGoesOnAfterAnImportUnlessItNamesAnOldTerm(String target) throws InterruptedException {
+    @Test
+    void theLineGoesOnAfterAnImportUnlessItNamesAnOldTerm() throws InterruptedException {
+        assertOnlyTheNewTermRunsAfterAnImportInto("new");
+    }
+
+    @Test
+    @Tag("slow")
+    void anImportIntoTheSameStoreRaisesTheTermToo() throws InterruptedException {
+        assertOnlyTheNewTermRunsAfterAnImportInto("old");
+    }
+
+    private void assertOnlyTheNewTermRunsAfterAnImportInto(String target) throws InterruptedException {
         String file = directory.resolve("leases.jsonl").toString();
         assertThat(exec("old", "--wait 0")).isZero();
         assertThat(Invocation.of("export", file, "--provider", store("old")).exitCode())

@@ -46,7 +46,7 @@ class ElectProcessTest {
                 new ArrayList<>(List.of("elect", "--provider", provider, "--ttl", ttl, "--rest", "100ms", "job", "--"));
         args.addAll(List.of(words));
         RunningCommand command =
-                RunningCommand.start(directory, Path.of("/dev/null"), environment, args.toArray(String[]::new));
+                RunningCommand.startJob(directory, Path.of("/dev/null"), environment, args.toArray(String[]::new));
         started.add(command);
         return command;
     }
@@ -72,6 +72,7 @@ class ElectProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void aCandidateIsElectedWhenTheLeaderIsKilled() {
         RunningCommand leader = candidate("sleep 300");
         awaitLine(leader, "elected with token 1-1");

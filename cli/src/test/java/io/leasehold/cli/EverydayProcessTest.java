@@ -23,7 +23,7 @@ class EverydayProcessTest {
     }
 
     private Invocation run(Map<String, String> environment, String... args) throws InterruptedException {
-        try (RunningCommand command = RunningCommand.start(directory, Path.of("/dev/null"), environment, args)) {
+        try (RunningCommand command = RunningCommand.startJob(directory, Path.of("/dev/null"), environment, args)) {
             return new Invocation(command.exitCode(), command.out(), command.err());
         }
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,7 +56,7 @@ class ExecProcessTest {
         List<String> args = new ArrayList<>(List.of("exec", "--provider", provider));
         args.addAll(List.of(options.split(" ")));
         args.addAll(List.of("demo", "--", "sh", "-c", script));
-        RunningCommand command = RunningCommand.start(directory, input, args.toArray(String[]::new));
+        RunningCommand command = RunningCommand.startJob(directory, input, Map.of(), args.toArray(String[]::new));
         started.add(command);
         return command;
     }
@@ -86,7 +87,7 @@ class ExecProcessTest {
     @Test
     void aCommandThatIsNotThereEndsAsInAShell() throws InterruptedException {
         RunningCommand missing =
-                RunningCommand.start(directory, "exec", "--provider", provider, "demo", "--", "no-such-command");
+                RunningCommand.startJob(directory, "exec", "--provider", provider, "demo", "--", "no-such-command");
         started.add(missing);
         assertThat(missing.exitCode()).isEqualTo(127);
         assertThat(missing.err()).contains("no-such-command").hasLineCount(1);
@@ -105,7 +106,7 @@ class ExecProcessTest {
 
     @Test
     void argumentsReachTheCommandAsTheyAre() throws InterruptedException {
-        RunningCommand printf = RunningCommand.start(
+        RunningCommand printf = RunningCommand.startJob(
                 directory,
                 "exec",
                 "--provider",
@@ -259,6 +260,7 @@ class ExecProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void commandsThatTryOnceTakeOverFromASilentHolderBetweenThem() throws InterruptedException {
         RunningCommand first = exec("--ttl 10s", SLEEPER); // must outlast the start of the next JVM
         awaitSession(first);
@@ -274,7 +276,17 @@ class ExecProcessTest {
 
     @Test
     void signalsAreForwardedAndTheCommandDecides() throws InterruptedException {
-        for (String signal : List.of("TERM", "INT", "HUP", "USR1", "USR2")) {
+        assertForwarded("TERM", "USR1");
+    }
+
+    @Test
+    @Tag("slow")
+    void theOtherSignalsAreForwardedToo() throws InterruptedException {
+        assertForwarded("INT", "HUP", "USR2");
+    }
+
+    private void assertForwarded(String... signals) throws InterruptedException {
+        for (String signal : signals) {
             RunningCommand trapping =
                     exec("--ttl 15s", "trap 'echo got; exit 9' " + signal + "; echo $$; while :; do sleep 0.05; done");
             awaitSession(trapping);
@@ -297,6 +309,7 @@ class ExecProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void noProcessIsStartedWhileOneCommandRunsAndAnotherWaits() throws InterruptedException {
         RunningCommand first = exec("--ttl 5s", SLEEPER);
         awaitSession(first);

@@ -46,7 +46,7 @@ class ExecRecipesProcessTest {
         List<String> args = new ArrayList<>(List.of("exec", "--provider", provider()));
         args.addAll(List.of(options.split(" ")));
         args.addAll(List.of("démo 1", "--", "sh", "-c", script));
-        RunningCommand command = RunningCommand.start(directory, args.toArray(String[]::new));
+        RunningCommand command = RunningCommand.startJob(directory, args.toArray(String[]::new));
         started.add(command);
         return command;
     }

@@ -34,7 +34,7 @@ class GateProcessTest {
 
     private RunningCommand gate(long generation, String script) {
         Fence fence = new Fence("k", new FencingToken(1, generation), new LeaseId(0, generation));
-        RunningCommand command = RunningCommand.start(
+        RunningCommand command = RunningCommand.startJob(
                 directory, "gate", directory + "/gate", "--fence", fence.text(), "--", "sh", "-c", script);
         started.add(command);
         return command;
@@ -119,6 +119,7 @@ class GateProcessTest {
     }
 
     @Test
+    @Tag("slow")
     void theProcessThatWritesIsNamedToTheNextWriter() throws InterruptedException, IOException {
         RunningCommand first = gate(1, "echo in; until [ -e " + directory + "/go ]; do sleep 0.05; done");
         await().atMost(PATIENCE).until(() -> !first.out().isEmpty());

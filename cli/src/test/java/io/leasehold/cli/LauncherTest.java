@@ -15,10 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.jar.Attributes;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -52,17 +48,16 @@ class LauncherTest {
         Path java = Files.createDirectories(directory.resolve("runtime/bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\nexec '" + System.getProperty("java.home") + "/bin/java' \"$@\"\n");
         Files.setPosixFilePermissions(java, Files.getPosixFilePermissions(launcher));
-        Manifest manifest = new Manifest();
-        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, Main.class.getName());
-        manifest.getMainAttributes()
-                .put(
-                        Attributes.Name.CLASS_PATH,
-                        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-                                .map(entry -> Path.of(entry).toUri().toString())
-                                .collect(Collectors.joining(" ")));
-        for (String jar : List.of("leasehold.jar", "leasehold-files.jar", "leasehold-redis.jar")) {
-            new JarOutputStream(Files.newOutputStream(lib.resolve(jar)), manifest).close();
+        Files.createSymbolicLink(lib.resolve("leasehold-files.jar"), JobJars.JAR);
+        Files.createSymbolicLink(lib.resolve("leasehold-files.jsa"), JobJars.ARCHIVE);
+        List<String> classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .map(entry -> Path.of(entry).toUri().toString())
+                .toList();
+        for (String name : List.of("leasehold", "leasehold-redis")) {
+            JobJars.writeJarNaming(classPath, lib.resolve(name + ".jar"));
+            // if the archive that the launcher names is missing, the JVM does not even use its own
+            Files.createSymbolicLink(
+                    lib.resolve(name + ".jsa"), Path.of(System.getProperty("java.home"), "lib/server/classes.jsa"));
         }
     }
 
@@ -134,6 +129,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("slow")
     void theJobGetsItsOptionsWithAndWithoutTheDashes() throws Exception {
         assertThat(bash("""
                         leasehold exec k printf '[%s]' -h --json -x
@@ -189,6 +185,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("slow")
     void aDriverInitialisesTheFlightRecorderOnlyOnRequest() throws Exception {
         try (Socket refusing = new Socket()) {
             refusing.bind(new InetSocketAddress("127.0.0.1", 0));
@@ -230,6 +227,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("slow")
     void aReadOnlyRootNeedsOnlySharedMemory() throws Exception {
         assertThat(inContainer("""
                         read_only() { mount --rbind "$1" "$1"; mount -o remount,bind,ro "$1"; }

@@ -39,33 +39,54 @@ final class RunningCommand implements AutoCloseable {
 
     /** The same with the jars of another build. */
     static List<String> commandLineOf(String classPath, String... args) {
+        return commandLineOf(List.of(), classPath, args);
+    }
+
+    static List<String> commandLineOf(List<String> jvmOptions, String classPath, String... args) {
         List<String> line = new ArrayList<>(WITH_ALL_SIGNALS);
         line.addAll(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
-                "-Xmx64m",
-                "-cp",
-                classPath,
-                "io.leasehold.cli.Main"));
+                "-Xmx64m"));
+        line.addAll(jvmOptions);
+        line.addAll(List.of("-cp", classPath, "io.leasehold.cli.Main"));
         line.addAll(List.of(args));
         return line;
     }
 
-    static RunningCommand start(Path directory, String... args) {
-        return start(directory, Path.of("/dev/null"), args);
+    /** The words that start {@code exec}, {@code elect} or {@code gate} quickly, for {@code file:} only; see {@link JobJars}. */
+    static List<String> jobLine() {
+        return commandLineOf(
+                List.of("-XX:CompileThresholdScaling=10", "-XX:SharedArchiveFile=" + JobJars.ARCHIVE, "-Xlog:cds*=off"),
+                JobJars.JAR.toString());
     }
 
-    static RunningCommand start(Path directory, Path input, String... args) {
-        return start(directory, input, Map.of(), args);
+    /** Starts the command with the {@link #jobLine}. */
+    static RunningCommand startJob(Path directory, String... args) {
+        return startJob(directory, Path.of("/dev/null"), Map.of(), args);
+    }
+
+    static RunningCommand startJob(Path directory, Path input, Map<String, String> environment, String... args) {
+        return start(jobLine(), directory, input, environment, args);
+    }
+
+    static RunningCommand start(Path directory, String... args) {
+        return start(directory, Path.of("/dev/null"), Map.of(), args);
     }
 
     static RunningCommand start(Path directory, Path input, Map<String, String> environment, String... args) {
+        return start(commandLine(), directory, input, environment, args);
+    }
+
+    static RunningCommand start(
+            List<String> line, Path directory, Path input, Map<String, String> environment, String... args) {
         try {
             String name = args.length > 0 && args[0].matches("[a-z]+") ? args[0] : "leasehold";
             Path out = Files.createTempFile(directory, name + "-", ".out.log");
             Path err = Files.createFile(Path.of(out.toString().replaceFirst("out\\.log$", "err.log")));
-            ProcessBuilder builder = new ProcessBuilder(commandLine(args))
+            ProcessBuilder builder = new ProcessBuilder(
+                            Stream.concat(line.stream(), Stream.of(args)).toList())
                     .redirectInput(input.toFile())
                     .redirectOutput(out.toFile())
                     .redirectError(err.toFile());

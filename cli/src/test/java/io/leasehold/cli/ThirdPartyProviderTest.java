@@ -17,9 +17,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -78,11 +80,21 @@ class ThirdPartyProviderTest {
         Thread.currentThread().setContextClassLoader(before);
     }
 
-    @ParameterizedTest
-    @CsvSource({"locks:, terms", "no-admin:, list"})
-    void theDoctorMeasuresAndSaysWhatIsNotOffered(String uri, String first) {
-        Invocation doctor = Invocation.of("doctor", "--ttl", "1m", uri);
+    /** Each measures for ten seconds, so both run at once. */
+    @Test
+    void theDoctorMeasuresAndSaysWhatIsNotOffered() throws Exception {
+        FutureTask<Invocation> withoutAdmin = new FutureTask<>(() -> doctor("no-admin:"));
+        new Thread(withoutAdmin).start(); // inherits the class loader with the providers
 
+        assertHealthyWithout("terms", doctor("locks:"));
+        assertHealthyWithout("list", withoutAdmin.get());
+    }
+
+    private static Invocation doctor(String uri) {
+        return Invocation.of("doctor", "--ttl", "1m", uri);
+    }
+
+    private static void assertHealthyWithout(String first, Invocation doctor) {
         assertThat(doctor.out()).containsPattern("not offered:? +" + first).contains("Nothing to change");
         assertThat(doctor.exitCode()).isZero();
     }

@@ -295,6 +295,7 @@ class UiCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void itFitsAPhone() throws Exception {
         Map<String, Object> phone = Map.of("width", 360, "height", 740, "deviceScaleFactor", 2, "mobile", true);
         browser.executeCdpCommand("Emulation.setDeviceMetricsOverride", phone);
