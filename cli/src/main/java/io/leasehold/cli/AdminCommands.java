@@ -30,13 +30,7 @@ import picocli.CommandLine.Parameters;
 /** The commands that change records: {@code revoke}, {@code forget}, {@code export} and {@code import}. */
 final class AdminCommands {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
     private AdminCommands() {}
-
-    private static String count(long keys) {
-        return keys + (keys == 1 ? " key" : " keys");
-    }
 
     @Command(
             name = "revoke",
@@ -54,6 +48,8 @@ final class AdminCommands {
                     The name of a recipe revokes nothing. Give one of its keys, which 'leasehold list --keys' shows.""",
             footer = "  leasehold revoke nightly-report --why 'hangs since noon, see the incident log'")
     static final class RevokeCommand extends ProviderCommand {
+
+        private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
         @Parameters(paramLabel = "KEY", description = "The key.")
         private String key = "";
@@ -165,7 +161,7 @@ final class AdminCommands {
                                     + Arguments.nameOf(Capability.FORGETS_KEYS));
                 }
                 long keys = forget(client.admin());
-                print("forgot " + count(keys), Map.of("forgotten", keys));
+                print("forgot " + KeyCount.text(keys), Map.of("forgotten", keys));
                 return ExitCode.OK;
             }
         }
@@ -222,11 +218,12 @@ final class AdminCommands {
                 return notWritten(Objects.requireNonNull(e.getCause()));
             }
             if (counts.unreadable() == 0) {
-                print("exported " + count(counts.exported()), Map.of("exported", counts.exported()));
+                print("exported " + KeyCount.text(counts.exported()), Map.of("exported", counts.exported()));
                 return ExitCode.OK;
             }
             print(
-                    "exported " + count(counts.exported()) + "; " + counts.unreadable() + " more could not be read",
+                    "exported " + KeyCount.text(counts.exported()) + "; " + counts.unreadable()
+                            + " more could not be read",
                     counts);
             return ExitCode.INVALID_RECORD;
         }
@@ -309,7 +306,7 @@ final class AdminCommands {
             } else {
                 rest = "this store has no lowest term, so holders of other keys must name term " + newTerm;
             }
-            print("imported " + count(run.imported()) + "; " + rest, fields);
+            print("imported " + KeyCount.text(run.imported()) + "; " + rest, fields);
         }
     }
 }

@@ -22,7 +22,7 @@ abstract class BaseCommand implements Callable<Integer> {
             Print this text.""")
     boolean help;
 
-    /** {@link Main} sets it before the command runs. */
+    /** {@code Main} sets it before the command runs. */
     Console console = new Console(System.out, System.err);
 
     /** Prints a result as text, or with {@code --json} as an object. */

@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClock;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -20,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -65,10 +63,10 @@ abstract class ChildProcess implements AutoCloseable {
     static ChildProcess behindGate(String lockFile, List<String> command, Console console) {
         warnOfLostVariables(console);
         String pid = Long.toString(ProcessHandle.current().pid());
-        boolean hasShell = hasShell();
+        boolean hasShell = Shell.isAvailable();
         // dash knows no descriptor above 9
-        List<String> line = scriptLine(
-                hasShell ? shell() : List.of("sh"),
+        List<String> line = Shell.scriptLine(
+                hasShell ? Shell.command() : List.of("sh"),
                 "gate.sh",
                 lockFile,
                 pid,
@@ -122,55 +120,6 @@ abstract class ChildProcess implements AutoCloseable {
     @Override
     public abstract void close();
 
-    /** Whether the shell would find this program. */
-    static boolean isProgram(String name) {
-        String path = System.getenv().getOrDefault("PATH", "/usr/bin:/bin");
-        Stream<Path> candidates = name.contains("/")
-                ? Stream.of(Path.of(name))
-                : Arrays.stream(path.split(File.pathSeparator)).map(directory -> Path.of(directory, name));
-        return candidates.anyMatch(file -> Files.isExecutable(file) && !Files.isDirectory(file));
-    }
-
-    /**
-     * The command line that runs a script of this jar. The shell gets the text and not a file: a file could be deleted before the
-     * shell has read it.
-     */
-    static List<String> scriptLine(List<String> shell, String script, String... args) {
-        List<String> line = new ArrayList<>(shell);
-        line.addAll(List.of("-c", script(script), "leasehold"));
-        line.addAll(Arrays.asList(args));
-        return line;
-    }
-
-    private static boolean hasShell() {
-        return isProgram("bash") || isProgram("busybox");
-    }
-
-    /** dash cannot read with a timeout, reads files byte by byte, and drops variables whose names it does not like. */
-    private static List<String> shell() {
-        // -p ignores $BASH_ENV and exported functions; without --norc, bash reads .bashrc if stdin is a socket
-        return isProgram("bash") ? List.of("bash", "--norc", "-p") : List.of("busybox", "sh");
-    }
-
-    static String script(String name) {
-        try (InputStream in = ChildProcess.class.getResourceAsStream(name)) {
-            if (in == null) {
-                throw new IllegalStateException("this build has no " + name);
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static Process start(ProcessBuilder builder) {
-        try {
-            return builder.start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     /**
      * COMMAND in a session of its own, so that signals reach every process that it starts. A {@link Guard} ends the session if this
      * process cannot.
@@ -199,8 +148,8 @@ abstract class ChildProcess implements AutoCloseable {
         static boolean isPossible() {
             return Files.isReadable(Path.of("/proc/uptime"))
                     && Files.isReadable(Path.of("/proc/self/stat"))
-                    && Stream.of("setsid", "mkfifo").allMatch(ChildProcess::isProgram)
-                    && hasShell();
+                    && Stream.of("setsid", "mkfifo").allMatch(Shell::isProgram)
+                    && Shell.isAvailable();
         }
 
         InSession(List<String> command, Map<String, String> environment, Duration graceAfterLoss)
@@ -208,12 +157,13 @@ abstract class ChildProcess implements AutoCloseable {
             this.graceAfterLoss = graceAfterLoss;
             this.key = environment.getOrDefault(KEY, "");
             this.guard = TemporaryFiles.inFirstUsable(TemporaryFiles.directories(), Guard::below);
-            this.fifo = guard.fifo;
+            this.fifo = guard.fifo();
             try {
                 // for reading too: a channel that only writes would wait for a reader, which may have died
                 this.go = FileChannel.open(fifo, READ, WRITE);
                 List<String> line = new ArrayList<>(List.of("setsid"));
-                line.addAll(scriptLine(shell(), "run.sh", fifo.toString(), InheritedDescriptors.redirections()));
+                line.addAll(Shell.scriptLine(
+                        Shell.command(), "run.sh", fifo.toString(), InheritedDescriptors.redirections()));
                 ProcessBuilder builder = JobEnvironment.ofThisProcess().throughShell(line, command);
                 builder.environment().putAll(environment);
                 this.process = builder.start();
@@ -310,8 +260,9 @@ abstract class ChildProcess implements AutoCloseable {
         }
 
         private Process runScript(String action, String argument) {
-            List<String> line = scriptLine(shell(), "session.sh", action, Long.toString(process.pid()), argument);
-            return start(new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT));
+            List<String> line =
+                    Shell.scriptLine(Shell.command(), "session.sh", action, Long.toString(process.pid()), argument);
+            return Shell.start(new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT));
         }
 
         @Override
@@ -363,8 +314,8 @@ abstract class ChildProcess implements AutoCloseable {
         Guard(Path fifo) {
             this.fifo = fifo;
             List<String> line = new ArrayList<>(List.of("setsid"));
-            line.addAll(scriptLine(shell(), "session.sh", "guard", fifo.toString()));
-            process = start(new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT));
+            line.addAll(Shell.scriptLine(Shell.command(), "session.sh", "guard", fifo.toString()));
+            process = Shell.start(new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT));
             try {
                 if (process.getInputStream().readNBytes(READY.length()).length < READY.length()) {
                     throw process.onExit().join().exitValue() == EXIT_WITHOUT_FIFO
@@ -374,6 +325,10 @@ abstract class ChildProcess implements AutoCloseable {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+        }
+
+        Path fifo() {
+            return fifo;
         }
 
         /** Whether the guard runs and answers. */
@@ -429,7 +384,7 @@ abstract class ChildProcess implements AutoCloseable {
             builder.environment().putAll(environment);
         }
 
-        private Plain(ProcessBuilder builder, boolean setsKey) {
+        Plain(ProcessBuilder builder, boolean setsKey) {
             this.builder = builder;
             this.setsKey = setsKey;
         }
@@ -449,13 +404,14 @@ abstract class ChildProcess implements AutoCloseable {
             }
             builder.environment().put("LEASEHOLD_TOKEN", fence.token().text());
             builder.environment().put("LEASEHOLD_FENCE", fence.text());
-            process = start(builder);
+            process = Shell.start(builder);
         }
 
         @Override
         void signal(String name) {
             String pid = Long.toString(process().pid());
-            Process unused = start(new ProcessBuilder("sh", "-c", "kill -s \"$1\" \"$2\"", "leasehold", name, pid));
+            Process unused =
+                    Shell.start(new ProcessBuilder("sh", "-c", "kill -s \"$1\" \"$2\"", "leasehold", name, pid));
         }
 
         @Override

@@ -190,12 +190,17 @@ final class Console {
                         .map(only -> OutageMessage.of(e, only))
                         .orElseGet(() -> message(e)),
                 Map.of("error", name, "exitCode", exitCode));
-        if (Main.isDebug()) {
+        if (isDebug()) {
             StringWriter trace = new StringWriter();
             e.printStackTrace(new PrintWriter(trace));
             err.print(TerminalText.escapeLines(Secrets.maskMessage(withoutSecretArguments(trace.toString()))));
         }
         return exitCode;
+    }
+
+    /** Whether the user has asked for stack traces and logs. */
+    static boolean isDebug() {
+        return "1".equals(System.getenv("LEASEHOLD_DEBUG"));
     }
 
     private static String message(Exception e) {

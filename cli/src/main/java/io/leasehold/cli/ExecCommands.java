@@ -209,7 +209,7 @@ final class ExecCommands {
             validate();
             Arguments.requireAtLeast(Duration.ZERO, "--rest", rest);
             String program = command.get(0);
-            if (!ChildProcess.isProgram(program)) {
+            if (!Shell.isProgram(program)) {
                 console.tell(
                         "'" + program + "' is not found, or is not executable",
                         Map.of("error", "NotFound", "exitCode", ExitCode.NOT_FOUND));

@@ -34,7 +34,7 @@ final class JobArguments {
         if (words.isEmpty()
                 || words.contains(END)
                 || !words.get(0).matches("[!-~]+")
-                || !ChildProcess.isProgram(words.get(0))) {
+                || !Shell.isProgram(words.get(0))) {
             return false;
         }
         if (followsEnd || LAUNCHER.matcher(words.get(0)).matches()) {

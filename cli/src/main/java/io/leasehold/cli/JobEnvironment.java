@@ -98,7 +98,7 @@ final class JobEnvironment {
         String program = command.get(0);
         // env would take such a name for a variable; and if there is no such program, the shell's error begins with
         // "leasehold:"
-        if (!program.contains("=") && ChildProcess.isProgram(program) && ChildProcess.isProgram("env")) {
+        if (!program.contains("=") && Shell.isProgram(program) && Shell.isProgram("env")) {
             process.command().add("env");
             ADDED_BY_SHELLS.forEach(name -> process.command().addAll(List.of("-u", name)));
             process.command().add("--");

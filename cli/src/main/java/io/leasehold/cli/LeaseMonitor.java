@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Compares the looks at all leases of a provider, and remembers for an hour what changed between two of them. A look comes in pages, and may take
  * long. It costs the same, however many people see its result.
  *
- * <p>One thread looks, see {@link StorePoller}. Any thread may ask for the result.
+ * <p>One thread looks. Any thread may ask for the result.
  */
 final class LeaseMonitor {
 

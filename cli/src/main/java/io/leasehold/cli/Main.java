@@ -75,19 +75,15 @@ public final class Main {
         // libraries would log to stderr, where the errors of COMMAND go too; a member has no COMMAND
         boolean isMember = List.of(args).subList(0, Math.min(2, args.length)).equals(List.of("raft", "start"));
         if (System.getProperty(LOG_LEVEL) == null) {
-            System.setProperty(LOG_LEVEL, isDebug() ? "debug" : isMember ? "warn" : "off");
+            System.setProperty(LOG_LEVEL, Console.isDebug() ? "debug" : isMember ? "warn" : "off");
         }
         if (!isMember) {
             DRIVER_EVENTS.forEach(name -> System.getProperties().putIfAbsent(name, "false"));
         }
-        GRPC_LOGGERS.forEach(logger -> logger.setLevel(isDebug() ? Level.INFO : Level.OFF));
+        GRPC_LOGGERS.forEach(logger -> logger.setLevel(Console.isDebug() ? Level.INFO : Level.OFF));
         POSTGRESQL_LOGGER.setLevel(Level.OFF);
         JobEnvironment.ofThisProcess().connectionProperties().forEach(System.getProperties()::putIfAbsent);
         System.exit(run(args, StandardStream.out(), StandardStream.err()));
-    }
-
-    static boolean isDebug() {
-        return "1".equals(System.getenv("LEASEHOLD_DEBUG"));
     }
 
     static int run(String[] args, PrintStream out, PrintStream err) {

@@ -21,8 +21,6 @@ import picocli.CommandLine.Parameters;
 /** The commands that show who holds what: {@code inspect}, {@code list}, {@code watch} and {@code top}. */
 final class ShowCommands {
 
-    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
-
     private ShowCommands() {}
 
     @Command(
@@ -83,6 +81,8 @@ final class ShowCommands {
             footerHeading = "%nExamples:%n",
             footer = {"  leasehold list orders/", "  leasehold list exports/~permits/"})
     static final class ListCommand extends ProviderCommand {
+
+        private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
 
         @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Show only keys that start with PREFIX.")
         private String prefix = "";
@@ -159,6 +159,8 @@ final class ShowCommands {
                     the other. Each refresh reads every key, so use --prefix if there are many.""",
             footer = "  leasehold top --prefix orders/ etcd://db1:2379")
     static final class TopCommand extends ProviderCommand {
+
+        private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
 
         private static final String CLEAR_SCREEN = "\033[H\033[2J";
 

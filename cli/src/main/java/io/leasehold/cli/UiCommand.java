@@ -254,7 +254,7 @@ final class UiCommand extends ProviderCommand {
             String type = FILES.get(file);
             return type == null
                     ? new Answer(404, "there is no " + request)
-                    : new Answer(200, type, ChildProcess.script(file));
+                    : new Answer(200, type, Resources.text(file));
         } catch (IllegalArgumentException e) {
             return new Answer(400, message(e));
         } catch (LeaseUnavailableException e) {

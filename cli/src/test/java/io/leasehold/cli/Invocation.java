@@ -10,8 +10,12 @@ record Invocation(int exitCode, String out, String err) {
     static Invocation of(String... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        int exitCode = Main.run(args, printer(out), printer(err));
+        int exitCode = run(args, out, err);
         return new Invocation(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    }
+
+    static int run(String[] args, ByteArrayOutputStream out, ByteArrayOutputStream err) {
+        return Main.run(args, printer(out), printer(err));
     }
 
     private static PrintStream printer(ByteArrayOutputStream bytes) {

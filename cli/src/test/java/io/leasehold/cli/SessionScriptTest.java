@@ -30,7 +30,7 @@ class SessionScriptTest {
         Path err = directory.resolve("guard.log");
         Process job = new ProcessBuilder("setsid", "sleep", "300").start();
         List<String> line = new ArrayList<>(List.of(shell.split(" ")));
-        line.addAll(List.of("-c", "kill() { return 1; }\n" + ChildProcess.script("session.sh"), "leasehold", "guard"));
+        line.addAll(List.of("-c", "kill() { return 1; }\n" + Resources.text("session.sh"), "leasehold", "guard"));
         line.add(directory.resolve("guard/go").toString());
         Process guard = new ProcessBuilder(line).redirectError(err.toFile()).start();
         try (OutputStream leasehold = guard.getOutputStream()) {
