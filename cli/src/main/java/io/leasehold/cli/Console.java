@@ -177,7 +177,7 @@ final class Console {
     }
 
     int report(Exception e, int exitCode) {
-        if (e instanceof ChildProcess.Signals.SignalledException signalled) {
+        if (e instanceof Signals.SignalledException signalled) {
             return signalled.exitCode;
         }
         if (e instanceof InterruptedException) {

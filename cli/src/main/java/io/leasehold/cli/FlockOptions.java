@@ -17,7 +17,7 @@ final class FlockOptions {
         if (options.contains("-h") || options.contains("--help")) {
             return;
         }
-        String where = command.getCommand() instanceof ExecCommands.ExecCommand ? "" : " with 'leasehold exec'";
+        String where = command.getCommand() instanceof ExecCommand ? "" : " with 'leasehold exec'";
         String message = options.stream()
                 .flatMap(FlockOptions::names)
                 .distinct()

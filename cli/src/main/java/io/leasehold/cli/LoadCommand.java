@@ -63,7 +63,7 @@ final class LoadCommand extends ProviderCommand {
             throw new IllegalArgumentException("--leases is " + leases + "; the minimum is 1");
         }
         Arguments.requireAtLeast(Duration.ofSeconds(1), "--for", length);
-        ChildProcess.Signals unused = new ChildProcess.Signals(); // they interrupt this thread
+        Signals unused = new Signals(); // they interrupt this thread
         String prefix = "leasehold-load/" + ProcessHandle.current().pid() + "/";
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
             List<Lease> held = new ArrayList<>();

@@ -146,21 +146,21 @@ public final class Main {
 
     private static CommandLine command(String name, Console console) {
         Object command = switch (name) {
-            case "exec" -> new ExecCommands.ExecCommand();
-            case "elect" -> new ExecCommands.ElectCommand();
-            case "gate" -> new ExecCommands.GateCommand();
-            case "inspect" -> new ShowCommands.InspectCommand();
-            case "list" -> new ShowCommands.ListCommand();
-            case "watch" -> new ShowCommands.WatchCommand();
-            case "top" -> new ShowCommands.TopCommand();
+            case "exec" -> new ExecCommand();
+            case "elect" -> new ElectCommand();
+            case "gate" -> new GateCommand();
+            case "inspect" -> new InspectCommand();
+            case "list" -> new ListCommand();
+            case "watch" -> new WatchCommand();
+            case "top" -> new TopCommand();
             case "ui" -> new UiCommand();
             case "doctor" -> new DoctorCommand();
             case "load" -> new LoadCommand();
-            case "revoke" -> new AdminCommands.RevokeCommand();
-            case "forget" -> new AdminCommands.ForgetCommand();
+            case "revoke" -> new RevokeCommand();
+            case "forget" -> new ForgetCommand();
             case "prune" -> new PruneCommand();
-            case "export" -> new AdminCommands.ExportCommand();
-            case "import" -> new AdminCommands.ImportCommand();
+            case "export" -> new ExportCommand();
+            case "import" -> new ImportCommand();
             case "move" -> new MoveCommand();
             case "raft" -> new CommandLine(new RaftCommand(console)).addSubcommand(new RaftCommand.Start(console));
             case "providers" -> new ProvidersCommand();

@@ -390,8 +390,7 @@ final class UiCommand extends ProviderCommand {
         if (!now.equals(request.path("leaseId").asText())) {
             return new Answer(409, "the lease that you saw is over; nothing was changed. Look who holds the key now");
         }
-        String done =
-                AdminCommands.RevokeCommand.sentence(key, order, client.admin().revoke(key, order, TIMEOUT));
+        String done = RevokeCommand.sentence(key, order, client.admin().revoke(key, order, TIMEOUT));
         print(
                 order.who() + " " + done + " (" + order.why() + ")",
                 Map.of("who", order.who(), "why", order.why(), "done", done));

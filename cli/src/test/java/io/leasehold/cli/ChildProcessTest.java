@@ -28,7 +28,7 @@ class ChildProcessTest {
     @TempDir
     private Path directory;
 
-    private ChildProcess child = new ChildProcess.Plain(List.of("true"), Map.of());
+    private ChildProcess child = new PlainChild(List.of("true"), Map.of());
 
     @AfterEach
     void end() {
@@ -36,7 +36,7 @@ class ChildProcessTest {
     }
 
     private void begin(String script) {
-        child = new ChildProcess.Plain(List.of("sh", "-c", "cd '" + directory + "'; " + script), Map.of());
+        child = new PlainChild(List.of("sh", "-c", "cd '" + directory + "'; " + script), Map.of());
         child.begin(FENCE);
     }
 

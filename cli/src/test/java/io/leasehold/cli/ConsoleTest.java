@@ -59,7 +59,7 @@ class ConsoleTest {
                 Arguments.of(new StaleTokenException(FENCE, FENCE), 77),
                 Arguments.of(new UnsafeBackendException("x", "y", "z"), 78),
                 Arguments.of(new LeaseLostException(FENCE, LossReason.EXPIRED), 79),
-                Arguments.of(new ChildProcess.Signals.SignalledException(15), 143));
+                Arguments.of(new Signals.SignalledException(15), 143));
     }
 
     @ParameterizedTest

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ExecCommandTest {
 
-    private final ExecCommands.ExecCommand exec = new ExecCommands.ExecCommand();
-    private final ChildProcess.Signals signals = new ChildProcess.Signals();
+    private final ExecCommand exec = new ExecCommand();
+    private final Signals signals = new Signals();
 
     @Test
     void aCommandDoesNotStartIfItsLeaseEndedSinceTheGrant(@TempDir Path directory) throws InterruptedException {
@@ -26,7 +26,7 @@ class ExecCommandTest {
         try (TestLeases leases = TestLeases.open()) {
             Lease lease = leases.client().tryAcquire("k").orElseThrow();
             leases.expire(lease);
-            ChildProcess child = new ChildProcess.Plain(List.of("touch", started.toString()), Map.of());
+            ChildProcess child = new PlainChild(List.of("touch", started.toString()), Map.of());
 
             assertThatThrownBy(() -> exec.runWhileHeld(signals, child, lease)).isInstanceOf(LeaseLostException.class);
         }

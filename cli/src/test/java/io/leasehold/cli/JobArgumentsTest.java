@@ -18,7 +18,7 @@ class JobArgumentsTest {
 
     private String separate(String line) {
         Console console = new Console(System.out, new PrintStream(err, true, UTF_8));
-        CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommands.ExecCommand());
+        CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommand());
         return String.join(" ", JobArguments.separate(exec, List.of(line.split(" ")), console));
     }
 
@@ -76,7 +76,7 @@ class JobArgumentsTest {
     @ParameterizedTest
     @ValueSource(strings = {"k sh -c job", "k -- job -n", "-- -n job"})
     void theJobMayHaveOptionsOfFlock(String typed) {
-        CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommands.ExecCommand());
+        CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommand());
         assertThat(JobArguments.optionsBeforeCommand(exec, List.of(typed.split(" "))))
                 .isEmpty();
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ProviderCommandTest {
 
-    private final ProviderCommand command = new ShowCommands.ListCommand();
+    private final ProviderCommand command = new ListCommand();
 
     @Test
     void theDefaultIsTheUsersStateDirectory() {
