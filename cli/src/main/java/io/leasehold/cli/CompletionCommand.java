@@ -1,5 +1,7 @@
 package io.leasehold.cli;
 
+import io.leasehold.cli.base.BaseCommand;
+import io.leasehold.cli.base.ExitCode;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

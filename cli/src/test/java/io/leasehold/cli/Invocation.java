@@ -5,16 +5,16 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
 /** One command run inside this JVM. */
-record Invocation(int exitCode, String out, String err) {
+public record Invocation(int exitCode, String out, String err) {
 
-    static Invocation of(String... args) {
+    public static Invocation of(String... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         int exitCode = run(args, out, err);
         return new Invocation(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    static int run(String[] args, ByteArrayOutputStream out, ByteArrayOutputStream err) {
+    public static int run(String[] args, ByteArrayOutputStream out, ByteArrayOutputStream err) {
         return Main.run(args, printer(out), printer(err));
     }
 

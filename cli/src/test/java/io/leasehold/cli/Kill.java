@@ -12,11 +12,11 @@ import java.util.Collection;
 import java.util.List;
 
 /** Signals, and whether a process is still there. */
-final class Kill {
+public final class Kill {
 
     private Kill() {}
 
-    static void send(String signal, Collection<Long> pids) {
+    public static void send(String signal, Collection<Long> pids) {
         if (pids.isEmpty()) {
             return;
         }
@@ -30,7 +30,7 @@ final class Kill {
         }
     }
 
-    static void send(String signal, long pid) {
+    public static void send(String signal, long pid) {
         send(signal, List.of(pid));
     }
 
@@ -38,7 +38,7 @@ final class Kill {
      * Stops processes, but not in the middle of a write to {@code file:}. Nobody can take the key while its holder stands still there (see the
      * README of provider-local).
      */
-    static void stop(Collection<Long> pids) {
+    public static void stop(Collection<Long> pids) {
         do {
             send("CONT", pids);
             send("STOP", pids);
@@ -57,7 +57,7 @@ final class Kill {
     }
 
     /** False for one that has ended, though nobody has reaped it yet. */
-    static boolean isRunning(long pid) {
+    public static boolean isRunning(long pid) {
         return "ZX".indexOf(state(pid)) < 0;
     }
 
@@ -72,7 +72,7 @@ final class Kill {
     }
 
     /** Grows with each child that has ended; see cminflt in proc(5). */
-    static long faultsOfEndedChildren(long pid) {
+    public static long faultsOfEndedChildren(long pid) {
         try {
             String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);
             return Long.parseLong(stat.substring(stat.lastIndexOf(") ") + 2).split(" ", -1)[8]);

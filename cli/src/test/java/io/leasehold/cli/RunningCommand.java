@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** A {@code leasehold} command in a JVM of its own, with its output in files. */
-final class RunningCommand implements AutoCloseable {
+public final class RunningCommand implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -38,7 +38,7 @@ final class RunningCommand implements AutoCloseable {
     }
 
     /** The same with the jars of another build. */
-    static List<String> commandLineOf(String classPath, String... args) {
+    public static List<String> commandLineOf(String classPath, String... args) {
         return commandLineOf(List.of(), classPath, args);
     }
 
@@ -56,26 +56,26 @@ final class RunningCommand implements AutoCloseable {
     }
 
     /** The words that start {@code exec}, {@code elect} or {@code gate} quickly, for {@code file:} only; see {@link JobJars}. */
-    static List<String> jobLine() {
+    public static List<String> jobLine() {
         return commandLineOf(
                 List.of("-XX:CompileThresholdScaling=10", "-XX:SharedArchiveFile=" + JobJars.ARCHIVE, "-Xlog:cds*=off"),
                 JobJars.JAR.toString());
     }
 
     /** Starts the command with the {@link #jobLine}. */
-    static RunningCommand startJob(Path directory, String... args) {
+    public static RunningCommand startJob(Path directory, String... args) {
         return startJob(directory, Path.of("/dev/null"), Map.of(), args);
     }
 
-    static RunningCommand startJob(Path directory, Path input, Map<String, String> environment, String... args) {
+    public static RunningCommand startJob(Path directory, Path input, Map<String, String> environment, String... args) {
         return start(jobLine(), directory, input, environment, args);
     }
 
-    static RunningCommand start(Path directory, String... args) {
+    public static RunningCommand start(Path directory, String... args) {
         return start(directory, Path.of("/dev/null"), Map.of(), args);
     }
 
-    static RunningCommand start(Path directory, Path input, Map<String, String> environment, String... args) {
+    public static RunningCommand start(Path directory, Path input, Map<String, String> environment, String... args) {
         return start(commandLine(), directory, input, environment, args);
     }
 
@@ -99,15 +99,15 @@ final class RunningCommand implements AutoCloseable {
         }
     }
 
-    long pid() {
+    public long pid() {
         return process.pid();
     }
 
-    boolean isAlive() {
+    public boolean isAlive() {
         return process.isAlive();
     }
 
-    int exitCode() throws InterruptedException {
+    public int exitCode() throws InterruptedException {
         if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
             throw new AssertionError("still runs; it said: " + out() + err());
         }
@@ -115,15 +115,15 @@ final class RunningCommand implements AutoCloseable {
     }
 
     /** Waits no longer than that. */
-    boolean endsWithin(Duration patience) throws InterruptedException {
+    public boolean endsWithin(Duration patience) throws InterruptedException {
         return process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    String out() {
+    public String out() {
         return read(out);
     }
 
-    byte[] outBytes() {
+    public byte[] outBytes() {
         try {
             return Files.readAllBytes(out);
         } catch (IOException e) {
@@ -131,18 +131,18 @@ final class RunningCommand implements AutoCloseable {
         }
     }
 
-    String err() {
+    public String err() {
         return read(err);
     }
 
     /** This process, its guard, and all processes of its COMMAND. */
-    List<Long> group() {
+    public List<Long> group() {
         return Stream.concat(Stream.of(process.pid()), process.descendants().map(ProcessHandle::pid))
                 .toList();
     }
 
     /** The process that guards COMMAND: the child that leads another session than COMMAND's. */
-    long guard(long session) {
+    public long guard(long session) {
         return process.children()
                 .map(ProcessHandle::pid)
                 .filter(pid -> pid != session)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
-import io.leasehold.cli.MonitorReport;
+import io.leasehold.cli.show.MonitorReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

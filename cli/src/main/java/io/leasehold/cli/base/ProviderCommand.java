@@ -1,0 +1,192 @@
+package io.leasehold.cli.base;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.ProviderSettings;
+import io.leasehold.Secrets;
+import io.leasehold.TextFile;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** A command that uses a provider: the options that say where the leases are stored, and the default. */
+public abstract class ProviderCommand extends BaseCommand {
+
+    @Option(names = "--provider", paramLabel = "URI", description = """
+            Where the leases are stored, for example file:///var/lib/leases. Default: $LEASEHOLD_PROVIDER. If that is not set, \
+            leasehold uses a directory of this user on this host: $XDG_STATE_HOME/leasehold/leases, or \
+            ~/.local/state/leasehold/leases.
+            Other users can see this option in the list of processes. If the URI has a password, use the environment variable \
+            or --provider-file.""")
+    @Nullable
+    String provider;
+
+    @Option(
+            names = "--provider-file",
+            paramLabel = "FILE",
+            description = "Read the URI from the first line of FILE that is neither empty nor a # comment.")
+    @Nullable
+    Path providerFile;
+
+    @Option(names = "--moving-to", paramLabel = "URI", description = """
+            The new store, while leases move there; see 'leasehold move'. Default: $LEASEHOLD_MOVING_TO.""")
+    @Nullable
+    String movingTo;
+
+    private String uriInFile = "";
+    private boolean isPipe;
+    private boolean hasWarned;
+    private boolean usesDefault;
+
+    /** The URI of the new store, if the user gave one. */
+    protected final Optional<String> newStore() {
+        return Optional.ofNullable(movingTo)
+                .or(() -> Optional.ofNullable(System.getenv("LEASEHOLD_MOVING_TO"))
+                        .filter(uri -> !uri.isBlank()))
+                .map(ProviderSettings::strip);
+    }
+
+    /** Prepares a client of that store, and of the new one if there is a move. */
+    protected final LeaseClient.Builder clientOf(String uri, UnaryOperator<String> withSettings) {
+        LeaseClient.Builder builder = LeaseClient.builder().uri(withSettings.apply(uri));
+        ProviderSettings store = ProviderSettings.parse(uri);
+        if (newStore().isEmpty() && !usesOtherServer()) {
+            console.talksTo(store);
+        }
+        if (!hasWarned) {
+            hasWarned = true;
+            warnOfSlips(store, System.getenv());
+        }
+        newStore().map(withSettings).ifPresent(builder::movingTo);
+        return builder;
+    }
+
+    /** Whether an outage may be that of another server than the store. */
+    protected boolean usesOtherServer() {
+        return false;
+    }
+
+    /** Whether this call makes little sense with a store that only this host sees. A script that asks for JSON may read stderr with it. */
+    protected boolean expectsSharedStore() {
+        return !json;
+    }
+
+    private void warnOfSlips(ProviderSettings store, Map<String, String> environment) {
+        store.comment()
+                .ifPresent(comment -> console.tell(
+                        "warning: '" + comment + "' is no comment, but is read as a part of the URI",
+                        Map.of("warning", "CommentInUri")));
+        boolean isEmpty = environment.containsKey("LEASEHOLD_PROVIDER");
+        boolean hasSprings = environment.containsKey("LEASEHOLD_URI");
+        if (usesDefault && (isEmpty || hasSprings || expectsSharedStore())) {
+            console.tell(
+                    "LEASEHOLD_PROVIDER is " + (isEmpty ? "empty" : "not set")
+                            + (hasSprings ? " (LEASEHOLD_URI is only for Spring)" : "")
+                            + ", so this covers only this host and user, in " + store.path()
+                            + "; name a store with --provider",
+                    Map.of("warning", "DefaultStore"));
+        }
+    }
+
+    /** Opens a client of the provider. */
+    protected final LeaseClient open() {
+        return client("").open();
+    }
+
+    /** Prepares a client for the URI that is a parameter of the command. If it is empty, the options count. */
+    protected final LeaseClient.Builder client(String parameter) {
+        return clientOf(resolve(parameter, System.getenv()), UnaryOperator.identity());
+    }
+
+    /** The URI that the user gave, or the default. */
+    protected final String resolve(String parameter, Map<String, String> environment) {
+        Optional<String> given = named(parameter, environment);
+        usesDefault = given.isEmpty();
+        return given.map(ProviderSettings::strip)
+                .orElseGet(() -> "file://" + encode(stateDirectory(environment) + "/leases"));
+    }
+
+    /** The URI that the user gave: as a parameter, by an option or by the environment. */
+    protected final Optional<String> named(String parameter, Map<String, String> environment) {
+        if (!parameter.isEmpty() && (provider != null || providerFile != null)) {
+            throw new IllegalArgumentException("the store is given twice, as '" + Secrets.maskValue(parameter)
+                    + "' and by an option; give it once");
+        }
+        if (provider != null && providerFile != null) {
+            throw new IllegalArgumentException("--provider and --provider-file are both given; give only one");
+        }
+        if (provider != null) {
+            return Optional.of(provider);
+        }
+        if (providerFile != null) {
+            if (uriInFile.isEmpty() || !isPipe) { // a pipe can be read only once
+                isPipe = !Files.isRegularFile(providerFile);
+                uriInFile = firstLine("--provider-file", providerFile, line -> !line.startsWith("#"));
+            }
+            if (uriInFile.isEmpty()) {
+                throw new IllegalArgumentException("--provider-file " + providerFile + " has no URI in its first line");
+            }
+            return Optional.of(uriInFile);
+        }
+        return Stream.of(parameter, environment.getOrDefault("LEASEHOLD_PROVIDER", ""))
+                .filter(given -> !given.isEmpty())
+                .findFirst();
+    }
+
+    /** Reads the first line that is not blank of the file that an option names. It is empty if there is none. */
+    protected static String firstLine(String option, Path file) {
+        return firstLine(option, file, line -> true);
+    }
+
+    private static String firstLine(String option, Path file, Predicate<String> counts) {
+        try (TextFile text = TextFile.openSmall(file)) {
+            Optional<String> line = text.nextLine();
+            while (line.filter(counts.negate()).isPresent()) {
+                line = text.nextLine();
+            }
+            return line.orElse("");
+        } catch (IOException e) {
+            throw new IllegalArgumentException(option + " " + file + " cannot be read: " + TextFile.reason(e), e);
+        }
+    }
+
+    /**
+     * The URI for a client that holds a lease for COMMAND. The {@code file:} provider gets two settings more. It must know the session
+     * of COMMAND: when this process dies, it gives the key to others only after COMMAND has ended. And it must know where to
+     * remember what it saw, because a command that tries once does not see for long.
+     */
+    protected static String forCommand(String uri, OptionalLong session, Map<String, String> environment) {
+        if (!uri.startsWith("file:")) {
+            return uri;
+        }
+        String settings = "observations=" + encode(stateDirectory(environment) + "/observations");
+        if (session.isPresent()) {
+            settings += "&companion=" + session.getAsLong();
+        }
+        return uri + (uri.contains("?") ? "&" : "?") + settings;
+    }
+
+    /** The directory for state of this user, as the XDG base directory specification defines it. */
+    private static String stateDirectory(Map<String, String> environment) {
+        String state = environment.getOrDefault("XDG_STATE_HOME", "").strip();
+        String home = environment
+                .getOrDefault("HOME", System.getProperty("user.home", "."))
+                .strip();
+        return (state.startsWith("/") ? state : home + "/.local/state") + "/leasehold";
+    }
+
+    private static String encode(String path) {
+        return URLEncoder.encode(path, StandardCharsets.UTF_8)
+                .replace("+", "%20")
+                .replace("%2F", "/");
+    }
+}

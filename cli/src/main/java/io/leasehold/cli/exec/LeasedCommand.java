@@ -1,0 +1,200 @@
+package io.leasehold.cli.exec;
+
+import io.leasehold.Durations;
+import io.leasehold.HolderId;
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
+import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.cli.base.Arguments;
+import io.leasehold.cli.base.ExitCode;
+import io.leasehold.cli.base.ProviderCommand;
+import io.leasehold.cli.base.Signals;
+import io.leasehold.cli.show.LeaseMonitor;
+import io.leasehold.spi.Deadline;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Acquires KEY, runs COMMAND as a {@link ChildProcess} while the lease is held, and releases KEY. */
+abstract class LeasedCommand extends ProviderCommand {
+
+    /** With a shorter ttl, COMMAND might not be stopped in time: the scripts that do it must start first. */
+    private static final Duration SMALLEST_TTL = Duration.ofSeconds(1);
+
+    /** A filter such as tee ends a moment after the script that feeds it. */
+    private static final Duration LAST_OUTPUT = Duration.ofMillis(200);
+
+    @Parameters(index = "0", paramLabel = "KEY", description = "The key to hold: 1 to 512 bytes in UTF-8.")
+    private String key = "";
+
+    @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = """
+            The command and its arguments, after --.""")
+    List<String> command = List.of();
+
+    @Option(names = "--ttl", paramLabel = "TIME", defaultValue = "15s", description = """
+            How long KEY stays taken after the last heartbeat. Default: ${DEFAULT-VALUE}.""")
+    private Duration ttl = LeaseSpec.DEFAULT_TTL;
+
+    @Option(names = "--grace", paramLabel = "TIME", defaultValue = "10s", description = """
+            How long COMMAND may take to end after TERM. Default: ${DEFAULT-VALUE}.""")
+    private Duration grace = Duration.ZERO;
+
+    @Option(names = "--at-most-for", paramLabel = "TIME", description = """
+            End the lease after this time, so that a COMMAND that hangs is stopped as after any loss. Default: no limit.""")
+    private @Nullable Duration atMostFor;
+
+    @Option(names = "--term", paramLabel = "N", description = """
+            The replication term of your database. Refused if a higher term was published. Use 'latest' to accept the \
+            term of KEY. Default: the lowest term of the store, which is 1 until an import raises it.""")
+    private @Nullable String term;
+
+    @Option(
+            names = "--wait-for-background",
+            description =
+                    "Keep the lease until the processes that COMMAND has left in the background have ended. Default: stop them.")
+    private boolean waitsForBackground;
+
+    @Mixin
+    final ExitCode exitCodes = new ExitCode();
+
+    private final HolderId holder = HolderId.random();
+
+    /** Refuses options that are out of their limits, before anything is started. */
+    final void validate() {
+        if (atMostFor != null) {
+            Arguments.requireAtLeast(SMALLEST_TTL, "--at-most-for", atMostFor);
+        }
+        LeaseSpec unused = spec();
+        Arguments.requireAtLeast(SMALLEST_TTL, "--ttl", ttl);
+        Arguments.requireAtLeast(Duration.ZERO, "--grace", grace);
+        String unusedUri = resolve("", System.getenv());
+    }
+
+    LeaseSpec spec() {
+        LeaseSpec spec = LeaseSpec.of(key).ttl(ttl).waitOutDeadHolder();
+        spec = atMostFor == null
+                ? spec
+                : spec.atMostFor(atMostFor).attributes(Map.of(LeaseMonitor.LIMIT, atMostFor.toSeconds() + "s"));
+        if (term == null) {
+            return spec;
+        }
+        return term.equals("latest") ? spec.latestTerm() : spec.term(Arguments.term(term));
+    }
+
+    /** Acquires KEY, shows the lease to the consumer, runs COMMAND and returns its exit code. */
+    final int acquireAndRun(Signals signals, Duration timeout, Consumer<Lease> onAcquired)
+            throws IOException, InterruptedException {
+        // the child process comes first, because the record of the lease names its session
+        try (ChildProcess child = prepareChild();
+                LeaseClient client = clientOf(
+                                resolve("", System.getenv()), uri -> forCommand(uri, child.session(), System.getenv()))
+                        .holder(holder)
+                        .keepLeasesAtShutdown()
+                        .open()) {
+            if (timeout.equals(Arguments.FOREVER)) {
+                warnIfUnavailable(client);
+            }
+            Lease lease = acquire(client, timeout);
+            onAcquired.accept(lease);
+            return runWhileHeld(signals, child, lease);
+        } catch (InterruptedException e) {
+            signals.throwIfReceived();
+            throw e;
+        }
+    }
+
+    /** A wait without a limit never ends with the store's error, so a missing permission would look like a busy key. */
+    private void warnIfUnavailable(LeaseClient client) throws InterruptedException {
+        try {
+            if (client.isLockService()) {
+                client.ping();
+            } else {
+                var unused = client.inspect(key);
+            }
+        } catch (LeaseUnavailableException e) {
+            console.tell("waiting for the store: " + e.getMessage(), Map.of("warning", "StoreUnavailable"));
+        } catch (LeaseException e) {
+            // the acquisition decides what any other error means
+        }
+    }
+
+    Lease acquire(LeaseClient client, Duration patience) throws InterruptedException {
+        return patience.equals(Arguments.FOREVER) ? client.acquire(spec()) : client.acquire(spec(), patience);
+    }
+
+    private ChildProcess prepareChild() throws IOException, InterruptedException {
+        Map<String, String> environment = Map.of(ChildProcess.KEY, key, "LEASEHOLD_HOLDER", holder.text());
+        // others get KEY a fifth of the ttl after the loss; the rest of it is for clocks that run at other rates
+        Duration graceAfterLoss = Durations.min(grace, shortestLife().dividedBy(10));
+        return ChildProcess.prepare(command, environment, graceAfterLoss, console);
+    }
+
+    private Duration shortestLife() {
+        return atMostFor == null ? ttl : Durations.min(ttl, atMostFor);
+    }
+
+    /** Runs COMMAND until it ends or the lease is lost. Releases the lease when no process of COMMAND is left. */
+    final int runWhileHeld(Signals signals, ChildProcess child, Lease lease) throws InterruptedException {
+        Duration period = Durations.min(shortestLife().dividedBy(50), Duration.ofMillis(250));
+        try (lease;
+                child) {
+            child.extendDeadline(lease);
+            if (lease.isHeld()) {
+                signals.start(() -> child.begin(lease.fence()), child::signal);
+            }
+            boolean hasEnded = false;
+            while (!hasEnded && lease.isHeld()) {
+                child.extendDeadline(lease);
+                hasEnded = child.waitFor(period);
+            }
+            boolean isCutShort = hasEnded && !awaitBackground(signals, child, lease, period);
+            child.stop(grace);
+            lease.requireHeld(Duration.ZERO);
+            if (isCutShort && waitsForBackground && child.process().exitValue() == 0) {
+                signals.throwIfReceived();
+            }
+            return child.process().exitValue();
+        } finally {
+            signals.end();
+        }
+    }
+
+    /** Returns whether all processes have ended. Otherwise it names them, and the caller stops them. */
+    private boolean awaitBackground(Signals signals, ChildProcess child, Lease lease, Duration period)
+            throws InterruptedException {
+        signals.onlyNote();
+        Deadline moment = new Deadline(LAST_OUTPUT, LeaseClock.system());
+        List<Processes.Stat> left = child.running();
+        while (!left.isEmpty() && lease.isHeld() && (!moment.isOver() || (waitsForBackground && !signals.isEnding()))) {
+            child.extendDeadline(lease);
+            TimeUnit.NANOSECONDS.sleep(
+                    Durations.min(period, LAST_OUTPUT.dividedBy(2)).toNanos());
+            left = child.running();
+        }
+        if (!left.isEmpty()) {
+            console.tell(
+                    "stopping what COMMAND has left in the background: "
+                            + left.stream().map(Processes.Stat::toString).collect(Collectors.joining(", "))
+                            + (waitsForBackground ? "" : "; --wait-for-background lets it finish"),
+                    Map.of(
+                            "warning",
+                            "BackgroundStopped",
+                            "pids",
+                            left.stream().map(Processes.Stat::pid).toList()));
+        } else if (waitsForBackground && child.session().isEmpty()) {
+            console.tell("--wait-for-background has no effect on this system", Map.of("warning", "NoSession"));
+        }
+        return left.isEmpty();
+    }
+}

@@ -1,0 +1,116 @@
+package io.leasehold.cli.show;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.cli.base.Arguments;
+import io.leasehold.cli.base.ExitCode;
+import io.leasehold.cli.base.ProviderCommand;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "top",
+        header = "Show the keys of a store, and refresh the list.",
+        description = """
+                Held keys come first, and among keys of one state those that changed last. LASTS is the time until the \
+                lease ends if its holder does not extend it, by the clock of this host. SINCE is the time since top saw \
+                the last grant or release.
+
+                On a terminal, each list replaces the one before. Otherwise, and with --json, top prints one list below \
+                the other. Each refresh reads every key, so use --prefix if there are many.""",
+        footer = "  leasehold top --prefix orders/ etcd://db1:2379")
+public final class TopCommand extends ProviderCommand {
+
+    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final String CLEAR_SCREEN = "\033[H\033[2J";
+
+    @Parameters(arity = "0..1", paramLabel = "URI", description = "The store. Default: see --provider.")
+    private String uri = "";
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Show only keys that start with TEXT.")
+    private String prefix = "";
+
+    @Option(names = "--every", paramLabel = "TIME", defaultValue = "2s", description = """
+            The time between two refreshes. Default: ${DEFAULT-VALUE}.""")
+    private Duration period = Duration.ZERO;
+
+    @Option(names = "--rows", paramLabel = "N", defaultValue = "40", description = """
+            The maximum number of keys to show. Default: ${DEFAULT-VALUE}.""")
+    private int rows;
+
+    @Option(names = "--looks", paramLabel = "N", description = "Stop after N lists. Default: when interrupted.")
+    private int looks = Integer.MAX_VALUE;
+
+    @Override
+    public Integer call() throws InterruptedException {
+        Arguments.requireAtLeast(Duration.ofMillis(100), "--every", period);
+        if (rows < 1 || looks < 1) {
+            throw new IllegalArgumentException("--rows is " + rows + " and --looks is " + looks + "; the minimum is 1");
+        }
+        try (LeaseClient client = client(uri).open()) {
+            TopRows top = new TopRows(rows, Instant.now());
+            for (int look = 1; look <= looks && !console.isBroken(); look++) {
+                look(client, top);
+                if (look < looks) {
+                    TimeUnit.NANOSECONDS.sleep(period.toNanos());
+                    top.beginNextLook(Instant.now());
+                }
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    private void look(LeaseClient client, TopRows top) throws InterruptedException {
+        List<RecordView> unreadable = new ArrayList<>();
+        AtomicLong damaged = new AtomicLong();
+        client.admin().scan(prefix, PAGE_TIMEOUT, (records, damages) -> {
+            Instant now = Instant.now();
+            records.forEach(record -> top.add(new RecordView(record, now)));
+            damaged.addAndGet(damages.size());
+            damages.stream()
+                    .limit(Math.max(rows, TopRows.REMEMBERED) - unreadable.size())
+                    .forEach(damage -> unreadable.add(RecordView.of(damage)));
+        });
+        if (json) {
+            top.first(rows).forEach(row -> console.json(row.view().fields()));
+            unreadable.forEach(view -> console.json(view.fields()));
+        } else {
+            show(top, unreadable, top.keys() + damaged.get(), Instant.now());
+        }
+    }
+
+    private void show(TopRows top, List<RecordView> unreadable, long keys, Instant now) {
+        console.line((Ansi.AUTO.enabled() ? CLEAR_SCREEN : "")
+                + "%s  %d keys, %d held".formatted(now.truncatedTo(ChronoUnit.SECONDS), keys, top.held()));
+        List<List<String>> table = new ArrayList<>();
+        table.add(List.of("STATE", "TOKEN", "HOLDER", "LASTS", "SINCE", "KEY"));
+        top.first(rows).forEach(row -> table.add(cells(row, now)));
+        unreadable.stream()
+                .limit(rows)
+                .forEach(view -> table.add(List.of(view.state(), "-", "-", "-", "-", view.label())));
+        console.table(table);
+        console.line("");
+    }
+
+    private static List<String> cells(TopRows.Row row, Instant now) {
+        RecordView view = row.view();
+        String lasts = view.stateInJson().equals("held")
+                ? seconds(Duration.between(view.now(), view.record().expiresAt()))
+                : "-";
+        String since = seconds(Duration.between(row.since(), now));
+        return List.of(view.state(), view.token(), view.holder(), lasts, since, view.key());
+    }
+
+    private static String seconds(Duration duration) {
+        return "%d.%d s".formatted(duration.toSeconds(), duration.toMillisPart() / 100);
+    }
+}

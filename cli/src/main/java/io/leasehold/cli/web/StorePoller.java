@@ -1,0 +1,126 @@
+package io.leasehold.cli.web;
+
+import io.leasehold.Durations;
+import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
+import io.leasehold.cli.show.LeaseMonitor;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reads all records for a {@link LeaseMonitor}, and bounds the load on the store. It pauses between the pages of a look and between two looks, for as
+ * long as the reads before have earned. While no browser asks, it goes on slowly, so that the page can tell what was lost meanwhile. In a look that
+ * takes long, it reads the held keys again between the pages.
+ *
+ * <p>One thread looks. Any thread may call {@link #browserAsked}.
+ */
+final class StorePoller {
+
+    /** By so much it is slower while no browser asks. */
+    static final int IDLE_SLOWDOWN = 20;
+
+    /** Without a browser it also rests so many times as long as it has read: a store may go through all its keys to find those of a prefix. */
+    private static final int IDLE_REST = 4;
+
+    private static final int READS_BETWEEN_PAUSES = 500;
+    private static final int HELD_KEYS_PER_PAGE = 500;
+    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration BROWSER_STAYS = Duration.ofSeconds(10);
+
+    /** So soon a pause notices a new browser. */
+    private static final Duration NAP = Duration.ofMillis(100);
+
+    private final LeaseMonitor monitor;
+    private final Duration period;
+    private final int readsPerSecond;
+    private final LeaseClock clock;
+    private final Sleeper sleeper;
+    private volatile long watchedUntilNanos;
+    private long resumedNanos;
+    private long reads;
+
+    /** Lets time pass on the clock. */
+    @FunctionalInterface
+    interface Sleeper {
+        void sleep(Duration time) throws InterruptedException;
+    }
+
+    StorePoller(LeaseMonitor monitor, Duration period, int readsPerSecond, LeaseClock clock, Sleeper sleeper) {
+        this.monitor = monitor;
+        this.period = period;
+        this.readsPerSecond = readsPerSecond;
+        this.clock = clock;
+        this.sleeper = sleeper;
+        this.watchedUntilNanos = clock.nanoTime();
+    }
+
+    void browserAsked() {
+        watchedUntilNanos = clock.nanoTime() + period.plus(BROWSER_STAYS).toNanos();
+    }
+
+    /** Reads all records. If that fails, the next look begins again. */
+    void look(LeaseClient client, String prefix) throws InterruptedException {
+        resumedNanos = clock.nanoTime();
+        monitor.begin(now());
+        try {
+            client.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
+                saw(records, unreadable);
+                if (reads >= READS_BETWEEN_PAUSES) {
+                    pause(Duration.ZERO);
+                    monitor.begin(now());
+                    readHeldKeysAgain(client);
+                }
+                monitor.begin(now());
+            });
+        } catch (RuntimeException e) {
+            resumedNanos = clock.nanoTime(); // the wait for a store that is away is no load
+            throw e;
+        }
+        monitor.sawAll(now(), clock.nanoTime());
+    }
+
+    private void saw(List<LeaseRecord> records, List<InvalidLeaseRecordException> unreadable) {
+        reads += records.size() + unreadable.size();
+        monitor.saw(records, unreadable, now(), clock.nanoTime());
+    }
+
+    private void readHeldKeysAgain(LeaseClient client) throws InterruptedException {
+        for (String key : monitor.heldKeysReadBefore(clock.nanoTime() - period.toNanos(), HELD_KEYS_PER_PAGE)) {
+            List<LeaseRecord> record = new ArrayList<>();
+            try {
+                client.inspect(key).ifPresentOrElse(record::add, () -> reads++);
+                saw(record, List.of());
+            } catch (InvalidLeaseRecordException e) {
+                saw(List.of(), List.of(e));
+            }
+            monitor.begin(now());
+        }
+    }
+
+    /** Waits until more records may be read, and at least for that time. */
+    void pause(Duration least) throws InterruptedException {
+        long start = clock.nanoTime();
+        Duration watched = Durations.max(least, Duration.ofSeconds(reads).dividedBy(readsPerSecond));
+        Duration idle = Durations.max(
+                Durations.max(least, Duration.ofSeconds(reads * IDLE_SLOWDOWN).dividedBy(readsPerSecond)),
+                Duration.ofNanos(start - resumedNanos).multipliedBy(IDLE_REST));
+        while (true) {
+            long now = clock.nanoTime();
+            Duration left = (watchedUntilNanos - now > 0 ? watched : idle).minusNanos(now - start);
+            if (left.isNegative() || left.isZero()) {
+                break;
+            }
+            sleeper.sleep(Durations.min(left, NAP));
+        }
+        reads = 0;
+        resumedNanos = clock.nanoTime();
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(clock.wallMillis());
+    }
+}

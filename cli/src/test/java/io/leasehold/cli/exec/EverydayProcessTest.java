@@ -1,0 +1,115 @@
+package io.leasehold.cli.exec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.cli.Invocation;
+import io.leasehold.cli.RunningCommand;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the command says in the situations of a first crontab, each time in a JVM of its own. */
+@Tag("servers")
+class EverydayProcessTest {
+    @TempDir
+    private Path directory;
+
+    private String store() {
+        return "--provider=file://" + directory.resolve("leases");
+    }
+
+    private Invocation run(Map<String, String> environment, String... args) throws InterruptedException {
+        try (RunningCommand command = RunningCommand.startJob(directory, Path.of("/dev/null"), environment, args)) {
+            return new Invocation(command.exitCode(), command.out(), command.err());
+        }
+    }
+
+    private Invocation run(String... args) throws InterruptedException {
+        return run(Map.of(), args);
+    }
+
+    @Test
+    void backgroundProcessesAreNamedOrAwaited() throws InterruptedException {
+        assertThat(run("exec", store(), "k", "--", "sh", "-c", "sleep 600 &").err())
+                .containsPattern("sleep \\(\\d+\\).*--wait-for-background");
+        assertThat(run(
+                        "exec",
+                        store(),
+                        "--wait-for-background",
+                        "k",
+                        "--",
+                        "sh",
+                        "-c",
+                        "(sleep 0.005; (sleep 1; echo uploaded) &) & exit 3"))
+                .isEqualTo(new Invocation(3, "uploaded\n", ""));
+    }
+
+    @Test
+    void aFinishedJobIsSkippedInSilenceUntilAnOperatorEndsItsHold() throws InterruptedException {
+        String[] line = {"exec", store(), "--at-least-for", "1h", "-qE", "0", "report", "echo", "ran", "-E", "1"};
+        assertThat(run(line)).isEqualTo(new Invocation(0, "ran -E 1\n", ""));
+        assertThat(run(line)).isEqualTo(new Invocation(0, "", ""));
+        assertThat(Invocation.of("list", store()).out()).contains("minimum-hold  1-1 ");
+        assertThat(Invocation.of("inspect", store(), "report").out()).contains("minimum-hold", "has finished");
+        assertThat(Invocation.of("inspect", store(), "--json", "report").out())
+                .contains("\"state\":\"held\"", "\"minimumHold\":true");
+        assertThat(Invocation.of("revoke", store(), "report", "--why", "again").out())
+                .contains("ended the minimum hold");
+        assertThat(run(line).out()).startsWith("ran");
+    }
+
+    @Test
+    void aMissingStoreAndAForgottenKeyGetHints() throws InterruptedException {
+        Invocation result = run(
+                Map.of("LEASEHOLD_PROVIDER", "", "XDG_STATE_HOME", directory.toString()),
+                "exec",
+                "-q",
+                "--",
+                "sh",
+                "true");
+        assertThat(result.exitCode()).isZero();
+        assertThat(result.err()).contains("'sh' is taken as KEY", "only this host");
+    }
+
+    @Test
+    void aCommentOpensNoNewStore() throws IOException {
+        String uri = "file://" + directory + "/store # prod";
+        assertThat(Invocation.of("list", "--provider", uri).exitCode()).isEqualTo(64);
+        assertThat(directory).isEmptyDirectory();
+        assertThat(Invocation.of("list", "--provider", uri.replace("#", "%23")))
+                .extracting(Invocation::exitCode, Invocation::err)
+                .containsExactly(0, "");
+        Invocation existing = Invocation.of(
+                "list",
+                "--provider-file",
+                Files.writeString(directory.resolve("uri"), uri).toString());
+        assertThat(existing.exitCode()).isZero();
+        assertThat(existing.err()).contains("'# prod' is no comment");
+    }
+
+    @Test
+    void aServerThatIsDownIsNamedInOneLine() throws IOException {
+        try (Socket unlistened = new Socket()) {
+            unlistened.bind(new InetSocketAddress("127.0.0.1", 0));
+            String server = "127.0.0.1:" + unlistened.getLocalPort();
+            assertThat(Invocation.of("list", "--provider", "redis://" + server + " # prod")
+                            .err())
+                    .isEqualTo("leasehold: the redis store is unavailable: cannot connect to " + server
+                            + ": Connection refused\n");
+        }
+    }
+
+    @Test
+    void aSignalThatEndsTheWaitForTheBackgroundIsNoSuccess() throws InterruptedException {
+        Invocation result = run(
+                "exec", store(), "--wait-for-background", "k", "--", "sh", "-c", "(sleep 2; kill $PPID; sleep 600) &");
+        assertThat(result.exitCode()).isEqualTo(143);
+        assertThat(result.err()).contains("left in the background");
+    }
+}

@@ -1,0 +1,226 @@
+package io.leasehold.cli.show;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.HolderId;
+import io.leasehold.LeaseId;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseRecord.Revocation;
+import io.leasehold.LeaseSpec;
+import io.leasehold.cli.show.LeaseMonitor.Change;
+import io.leasehold.cli.show.LeaseMonitor.Outage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What happened is told from two records alone. A look comes every two seconds; the ttl is ten. */
+class LeaseMonitorTest {
+
+    private static final Instant START = Instant.parse("2026-01-02T03:00:00Z");
+    private static final LeaseId ANNS = new LeaseId(0, 1);
+    private static final LeaseId BOBS = new LeaseId(0, 2);
+    private static final LeaseRecord FREE =
+            LeaseRecord.neverUsed("k").toBuilder().term(1).build();
+
+    private final LeaseMonitor monitor = new LeaseMonitor();
+    private int seconds;
+
+    private LeaseRecord grant(long generation, LeaseId lease, String holder) {
+        return FREE.toBuilder()
+                .generation(generation)
+                .leaseId(lease)
+                .holder(HolderId.of(holder))
+                .ttl(Duration.ofSeconds(10))
+                .acquiredAt(START.plusSeconds(seconds))
+                .expiresAt(START.plusSeconds(seconds + 10))
+                .build();
+    }
+
+    private LeaseRecord beat(LeaseRecord record) {
+        return record.toBuilder()
+                .beat(record.beat() + 1)
+                .expiresAt(START.plusSeconds(seconds + 10))
+                .build();
+    }
+
+    private void look(LeaseRecord... records) {
+        monitor.saw(
+                List.of(records),
+                List.of(),
+                START.plusSeconds(seconds),
+                Duration.ofSeconds(seconds).toNanos());
+        monitor.sawAll(START.plusSeconds(seconds), Duration.ofSeconds(seconds).toNanos());
+        seconds += 2;
+    }
+
+    private List<String> told() {
+        return java.util.stream.Stream.of(
+                        monitor.result().others(), monitor.result().losses())
+                .flatMap(List::stream)
+                .map(change -> (change.kind() + " " + change.holder() + " " + change.detail()).strip())
+                .toList();
+    }
+
+    /** A holder that sends heartbeats for twenty seconds; then the record changes. */
+    private List<String> afterALongLease(UnaryOperator<LeaseRecord> change) {
+        LeaseRecord record = grant(1, ANNS, "ann");
+        for (int i = 0; i < 10; i++) {
+            record = beat(record);
+            look(record);
+        }
+        look(change.apply(record));
+        return told();
+    }
+
+    @Test
+    void whatWasThereAtTheFirstLookIsNoChange() {
+        LeaseRecord dead = grant(1, ANNS, "ann").toBuilder()
+                .expiresAt(START.minusSeconds(99))
+                .build();
+        for (int i = 0; i < 20; i++) {
+            look(dead);
+        }
+        assertThat(told()).isEmpty();
+    }
+
+    @Test
+    void aReleaseIsNoLoss() {
+        assertThat(afterALongLease(
+                        record -> record.toBuilder().free().lastReleased(ANNS).build()))
+                .containsExactly("RELEASED ann");
+        assertThat(monitor.result().lossesPerMinute()).isEmpty();
+    }
+
+    @Test
+    void aHolderThatIsSilentForItsTtlHasLostItsLeaseOnce() {
+        assertThat(afterALongLease(record -> record)).isEmpty();
+        LeaseRecord silent = monitor.result().keys().get(0).record();
+        for (int i = 0; i < 20; i++) {
+            look(silent);
+        }
+        assertThat(told()).containsExactly("EXPIRED ann no heartbeat for 10 s");
+        look(grant(2, BOBS, "bob"));
+        assertThat(told()).containsExactly("GRANTED bob token 1-2", "EXPIRED ann no heartbeat for 10 s");
+        assertThat(monitor.result().lossesPerMinute()).hasSize(1).containsValue(1);
+    }
+
+    @Test
+    void aTakeoverBetweenTwoLooksMeansThatTheHolderWasSilentBefore() {
+        afterALongLease(record -> record);
+        LeaseRecord silent = monitor.result().keys().get(0).record();
+        look(silent);
+        look(silent);
+        look(silent);
+        seconds++;
+        look(grant(2, BOBS, "bob"));
+        assertThat(told())
+                .containsExactly("GRANTED bob token 1-2", "EXPIRED ann no heartbeat for 8 s; taken over by bob");
+    }
+
+    @Test
+    void aGrantToAnotherSoonAfterAHeartbeatMeansARelease() {
+        assertThat(afterALongLease(record -> grant(2, BOBS, "bob")))
+                .containsExactly("GRANTED bob token 1-2", "RELEASED ann");
+    }
+
+    @Test
+    void whatCannotBeKnownAfterAnOutageIsNotGuessed() {
+        afterALongLease(this::beat);
+        seconds += 60;
+        look(grant(5, BOBS, "bob"));
+        assertThat(told())
+                .containsExactly(
+                        "GRANTED bob token 1-5; those after 1-1 were not seen",
+                        "ENDED ann released or expired, between two looks");
+    }
+
+    @Test
+    void anOperatorsReasonAndSuccessorAreTold() {
+        Revocation revocation = new Revocation(ANNS, "eve", "it hangs", START);
+        assertThat(afterALongLease(record -> record.toBuilder()
+                        .revoked(revocation)
+                        .reservedFor(HolderId.of("bob"))
+                        .build()))
+                .containsExactly("REVOKED ann by eve: it hangs; handed over to bob");
+        look(monitor.result().keys().get(0).record().toBuilder()
+                .free()
+                .lastReleased(ANNS)
+                .build());
+        assertThat(told()).hasSize(1);
+    }
+
+    @Test
+    void aHigherTermAndADeletedRecordAreLosses() {
+        assertThat(afterALongLease(record -> record.toBuilder().term(3).build()))
+                .containsExactly("FENCED ann term 3 was published, and its term is 1");
+        look();
+        assertThat(told()).hasSize(1);
+
+        look(grant(1, BOBS, "bob"));
+        look();
+        assertThat(told()).contains("DELETED bob its record was deleted");
+    }
+
+    @Test
+    void onlyTheLastHourAndTheNewestChangesAreKept() {
+        for (int i = 1; i <= LeaseMonitor.MAX_CHANGES + 10; i++) {
+            seconds = 0;
+            look(grant(i, new LeaseId(1, i), "h" + i));
+        }
+        assertThat(monitor.result().others()).hasSize(LeaseMonitor.MAX_CHANGES);
+        assertThat(monitor.result().others().get(0))
+                .extracting(Change::holder)
+                .isEqualTo("h" + (LeaseMonitor.MAX_CHANGES + 10));
+        seconds = 3_700;
+        look();
+        assertThat(told()).singleElement().asString().startsWith("DELETED");
+    }
+
+    @Test
+    void aTimeWithoutAnswersIsRemembered() {
+        look();
+        monitor.begin(START.plusSeconds(2));
+        assertThat(monitor.outage(START.plusSeconds(3))).isEmpty();
+        assertThat(monitor.outage(START.plusSeconds(20))).isPresent(); // this look takes long
+        monitor.failed("no connection");
+        monitor.begin(START.plusSeconds(22));
+        monitor.failed("no connection either");
+        Outage outage = new Outage(START.plusSeconds(2), START.plusSeconds(30), "no connection either");
+        assertThat(monitor.outage(START.plusSeconds(30))).contains(outage);
+        seconds = 30;
+        look();
+        assertThat(monitor.outage(START.plusSeconds(31))).isEmpty();
+        assertThat(monitor.result().outages()).containsExactly(outage);
+    }
+
+    @Test
+    void anEndAtTheLimitIsALossAndThatOfAMinimumHoldIsNone() {
+        LeaseMonitor own = new LeaseMonitor();
+        List<LeaseRecord> held = Stream.of(LeaseMonitor.LIMIT, LeaseSpec.MINIMUM_HOLD)
+                .map(mark -> new LeaseRecord.Builder(mark)
+                        .generation(1)
+                        .grantedTerm(1)
+                        .leaseId(LeaseId.random())
+                        .holder(HolderId.of("job"))
+                        .ttl(Duration.ofSeconds(5))
+                        .expiresAt(Instant.ofEpochSecond(5))
+                        .attributes(Map.of(mark, "5s"))
+                        .build())
+                .toList();
+        own.saw(held, List.of(), Instant.ofEpochSecond(4), 0);
+        own.saw(
+                List.of(held.get(0).toBuilder().free().build(), held.get(1)),
+                List.of(),
+                Instant.ofEpochSecond(10),
+                6_000_000_000L);
+        assertThat(own.result().losses())
+                .map(LeaseMonitor.Change::detail)
+                .singleElement()
+                .asString()
+                .contains("limit of 5s");
+    }
+}
