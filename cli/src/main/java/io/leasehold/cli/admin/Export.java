@@ -24,7 +24,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.Map;
 
-/** One run of {@code leasehold export}: reads all records, and then writes them in the order of their keys. */
+/** Reads all records for one run of {@code leasehold export}, and then writes them in the order of their keys. */
 final class Export implements Closeable {
 
     private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(2);

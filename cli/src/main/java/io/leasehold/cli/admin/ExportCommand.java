@@ -13,6 +13,7 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold export}: writes the records of all keys to a file. */
 @Command(
         name = "export",
         header = "Write the records of all keys to FILE, as a backup or for another store.",

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
- * The first and the last line of an export, which show that it is complete. An instance counts the lines between them. {@code docs/RECORD.md} defines
+ * Makes the first and the last line of an export, which show that it is complete. An instance counts the lines between them. {@code docs/RECORD.md} defines
  * the format.
  */
 final class ExportFormat {

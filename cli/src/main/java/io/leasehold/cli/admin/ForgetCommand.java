@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold forget}: deletes the records of keys that nobody uses any more. */
 @Command(
         name = "forget",
         header = "Delete the records of keys that nobody uses any more.",

@@ -20,7 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** One run of {@code leasehold import}: publishes a term for the keys of a file, and then for the whole store. */
+/** Publishes a term for the keys of a file, and then for the whole store, in one run of {@code leasehold import}. */
 final class Import {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -80,7 +80,7 @@ final class Import {
                 while (batch.size() < KEYS_PER_BATCH && keys.hasNext()) {
                     ImportFile.Entry entry = ImportFile.Entry.parse(keys.next());
                     batch.add(threads.submit(
-                            () -> admin.publishTerm(entry.key(), Math.max(term, entry.leastTerm()), TIMEOUT)));
+                            () -> admin.publishTerm(entry.key(), Math.max(term, entry.minTerm()), TIMEOUT)));
                 }
                 for (Future<?> answer : batch) {
                     await(answer, progress);

@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold import}: takes over the keys of an export under a higher term. */
 @Command(
         name = "import",
         header = "Take over the keys of an export. Their tokens go on growing.",

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ImportFile implements Closeable {
 
     /** In bytes. A record has at most an eighth of it; the rest is for escapes and UTF-16. */
-    static final int LONGEST_LINE = 64 * 1024;
+    static final int MAX_LINE_LENGTH = 64 * 1024;
 
     private final Path file;
     private final SortedLines keys = new SortedLines();
@@ -41,7 +41,7 @@ final class ImportFile implements Closeable {
     /** Throws an {@link IllegalArgumentException} unless the whole file is right. */
     void read(Progress progress) {
         long lines = 0;
-        try (TextFile text = TextFile.open(file, LONGEST_LINE)) {
+        try (TextFile text = TextFile.open(file, MAX_LINE_LENGTH)) {
             for (Optional<String> line = text.nextLine(); line.isPresent(); line = text.nextLine()) {
                 String place = "line " + text.lineNumber() + " of " + file;
                 take(line.get(), parse(line.get(), place, text.endedWithinLine()), place);
@@ -136,19 +136,19 @@ final class ImportFile implements Closeable {
         // Recipes raise the terms of seats and sizes themselves, and follow them. So these keys keep terms of their
         // own.
         RecipeKey.Part part = RecipeKey.parse(key).map(RecipeKey::part).orElse(null);
-        long leastTerm = 1;
+        long minTerm = 1;
         if (part == RecipeKey.Part.SEAT) {
-            leastTerm = term + 1;
+            minTerm = term + 1;
         } else if (part == RecipeKey.Part.SIZE) {
-            leastTerm = term;
+            minTerm = term;
         } else {
             highestTerm = Math.max(highestTerm, term);
         }
-        keys.add(key, leastTerm + " " + key);
+        keys.add(key, minTerm + " " + key);
     }
 
     /** A key of the file, and the term that it needs even if that of the import is lower. */
-    record Entry(String key, long leastTerm) {
+    record Entry(String key, long minTerm) {
 
         /** Reads a line of {@link ImportFile#keys()}. */
         static Entry parse(String line) {

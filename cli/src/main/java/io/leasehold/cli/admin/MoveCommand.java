@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
 public final class MoveCommand extends ProviderCommand {
 
     private static final int HELD = 75;
-    private static final int MOST_SHOWN = 20;
+    private static final int MAX_SHOWN = 20;
     private static final Duration TIME_TO_CONNECT = Duration.ofSeconds(30);
 
     @Option(names = "--begin", description = "Prepare the new store, so that applications can use both.")
@@ -54,7 +54,7 @@ public final class MoveCommand extends ProviderCommand {
     @Option(names = "--without-old-store", paramLabel = "TTL", description = """
             With --switch: finish although the old store is gone for good, or has lost its data. No application may reach a store that is gone. \
             The command waits for TTL, which is the longest ttl of your leases plus their lock delay.""")
-    private @Nullable Duration longestTtl;
+    private @Nullable Duration maxTtl;
 
     @Option(names = "--force", description = """
             Do what looks like a slip: begin although the new store was used recently or another move is under way, abort in one store alone, \
@@ -66,9 +66,9 @@ public final class MoveCommand extends ProviderCommand {
         if (aborts && (begins || switches)) {
             throw new IllegalArgumentException(
                     "--abort is given with " + (begins ? "--begin" : "--switch") + "; give only one");
-        } else if (longestTtl != null && !switches) {
+        } else if (maxTtl != null && !switches) {
             throw new IllegalArgumentException("--without-old-store needs --switch");
-        } else if (isForced && !begins && !aborts && longestTtl == null) {
+        } else if (isForced && !begins && !aborts && maxTtl == null) {
             throw new IllegalArgumentException("--force needs --begin, --abort or --without-old-store");
         }
         if (begins && switches) {
@@ -79,7 +79,7 @@ public final class MoveCommand extends ProviderCommand {
                 .orElseThrow(() -> new IllegalArgumentException(
                         "there is no new store: use --moving-to or set LEASEHOLD_MOVING_TO"));
         String old = resolve("", System.getenv());
-        try (LeaseClient oldStore = connect(old, longestTtl != null || (aborts && isForced));
+        try (LeaseClient oldStore = connect(old, maxTtl != null || (aborts && isForced));
                 LeaseClient newStore = connect(next, aborts && isForced)) {
             Map<String, Object> stores = new LinkedHashMap<>();
             if (begins) {
@@ -125,7 +125,7 @@ public final class MoveCommand extends ProviderCommand {
 
     private Status run(StoreMove move) throws InterruptedException {
         if (switches) {
-            return longestTtl == null ? move.switchOver() : move.switchWithoutOldStore(longestTtl);
+            return maxTtl == null ? move.switchOver() : move.switchWithoutOldStore(maxTtl);
         }
         return begins ? move.begin() : aborts ? move.abort() : move.status();
     }
@@ -135,13 +135,13 @@ public final class MoveCommand extends ProviderCommand {
         List<LeaseRecord> obstacles = status.obstacles();
         Stream<String> keys = Stream.concat(
                 obstacles.stream()
-                        .limit(MOST_SHOWN)
+                        .limit(MAX_SHOWN)
                         .map(record -> "  " + record.key() + "  " + holderOf(record)
                                 + (LeaseRules.isMinimumHold(record)
                                         ? "  (minimum hold until " + record.expiresAt() + ")"
                                         : "")),
-                Stream.of("  and " + (obstacles.size() - MOST_SHOWN) + " more")
-                        .filter(more -> obstacles.size() > MOST_SHOWN));
+                Stream.of("  and " + (obstacles.size() - MAX_SHOWN) + " more")
+                        .filter(more -> obstacles.size() > MAX_SHOWN));
         String heading =
                 status.phase() == StoreMove.Phase.OLD_STORE ? "held in the new store:" : "held in the old store alone:";
         Map<String, Object> json = new LinkedHashMap<>();

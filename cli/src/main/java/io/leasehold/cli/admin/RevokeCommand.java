@@ -22,6 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold revoke}: takes a key away from its holder, and may reserve it for a successor. */
 @Command(
         name = "revoke",
         header = "Take KEY away from its holder.",

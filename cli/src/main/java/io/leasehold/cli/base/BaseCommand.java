@@ -4,7 +4,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What all commands share. A command returns its exit code. */
+/** Gives each command its console, and the options {@code --json} and {@code --help}. A command returns its exit code. */
 @Command(
         descriptionHeading = "%n",
         parameterListHeading = "%n",

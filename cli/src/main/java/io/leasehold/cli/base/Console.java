@@ -119,7 +119,7 @@ public final class Console {
         }
     }
 
-    /** A class of its own, so that a command which prints no JSON does not load the library. */
+    /** A class of its own, so that a command which prints no JSON does not load Jackson. */
     private static final class Json {
         static final JsonMapper MAPPER = JsonMapper.builder()
                 .addModule(new SimpleModule().addSerializer(Instant.class, ToStringSerializer.instance))

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The exit codes of {@code leasehold} itself, by the names of sysexits where they fit. The exit code of COMMAND is passed on
+ * Defines the exit codes of {@code leasehold} itself, by the names of sysexits where they fit. The exit code of COMMAND is passed on
  * unchanged. To tell the two apart, look for a line on stderr that starts with {@code leasehold:}.
  *
  * <p>As a mixin, this class adds the list to the help of a command.

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that uses a provider: the options that say where the leases are stored, and the default. */
+/** Finds the store of a command by its options, the environment or the default, and opens a client of it. */
 public abstract class ProviderCommand extends BaseCommand {
 
     @Option(names = "--provider", paramLabel = "URI", description = """

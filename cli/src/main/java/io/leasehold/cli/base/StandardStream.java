@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Stdout or stderr of this process. Text is in the encoding of the locale, or in UTF-8 if that is ASCII. */
+/** Writes to stdout or stderr of this process. Text is in the encoding of the locale, or in UTF-8 if that is ASCII. */
 public final class StandardStream extends PrintStream {
 
     private static final int FILE_TYPE = 0170000;

@@ -56,7 +56,7 @@ import picocli.CommandLine.Parameters;
 public final class DoctorCommand extends ProviderCommand {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration SHORTEST_RUN = Duration.ofSeconds(10);
+    private static final Duration MIN_RUN = Duration.ofSeconds(10);
 
     private static final List<String> NEEDS_ADMIN = List.of("list", "revoke", "export", "import", "move");
     private static final List<String> NEEDS_RECORDS = Stream.concat(
@@ -85,7 +85,7 @@ public final class DoctorCommand extends ProviderCommand {
 
     @Option(names = "--for", paramLabel = "TIME", defaultValue = "10s", description = """
             How long to measure, at least 10s. Default: ${DEFAULT-VALUE}.""")
-    private Duration length = SHORTEST_RUN;
+    private Duration length = MIN_RUN;
 
     @Option(names = "--require", paramLabel = "CAPABILITY", split = ",", description = """
                     A promise that the store must keep, such as survives-power-loss. You may repeat this option. Default: \
@@ -98,7 +98,7 @@ public final class DoctorCommand extends ProviderCommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        Arguments.requireAtLeast(SHORTEST_RUN, "--for", length);
+        Arguments.requireAtLeast(MIN_RUN, "--for", length);
         Measurement measured;
         List<String> notOffered;
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
@@ -282,7 +282,7 @@ public final class DoctorCommand extends ProviderCommand {
     static final class ServerClock {
 
         /** A smaller jump can also be a slow answer. */
-        private static final Duration SMALLEST_STEP = Duration.ofMillis(20);
+        private static final Duration MIN_STEP = Duration.ofMillis(20);
 
         private final List<Reading> readings = new ArrayList<>();
 
@@ -340,7 +340,7 @@ public final class DoctorCommand extends ProviderCommand {
                 Reading before = readings.get(i - 1);
                 Reading after = readings.get(i);
                 long jump = after.offset() - before.offset();
-                long explained = before.uncertainty() + after.uncertainty() + SMALLEST_STEP.toNanos();
+                long explained = before.uncertainty() + after.uncertainty() + MIN_STEP.toNanos();
                 if (Math.abs(jump) > explained && Math.abs(jump) > Math.abs(largest)) {
                     largest = jump;
                 }
@@ -376,7 +376,7 @@ public final class DoctorCommand extends ProviderCommand {
         private static final int RESERVE = 4;
 
         /** With the default margin of 20 %, each clock may be wrong by 11 % (docs/SPEC.md, Clocks). */
-        private static final double LARGEST_GAIN_PPM = 100_000;
+        private static final double MAX_GAIN_PPM = 100_000;
 
         private static final Duration TTL_STEP = Duration.ofMillis(100);
 
@@ -414,7 +414,7 @@ public final class DoctorCommand extends ProviderCommand {
                 changes.add("the server's clock jumped by " + clock.step().toMillis()
                         + " ms: let NTP slew it instead, because it decides when leases end");
             }
-            if (clock.isKnown() && Math.abs(clock.gain()) - clock.gainUncertainty() > LARGEST_GAIN_PPM) {
+            if (clock.isKnown() && Math.abs(clock.gain()) - clock.gainUncertainty() > MAX_GAIN_PPM) {
                 changes.add("the server's clock does not run as fast as the clock of this host: check both");
             }
             changes.addAll(measured.advice());

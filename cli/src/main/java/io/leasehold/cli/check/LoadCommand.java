@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
         footer = "  leasehold load --ttl 5s redis://db1:6379")
 public final class LoadCommand extends ProviderCommand {
 
-    private static final Duration LONGEST_GRANT = Duration.ofMinutes(1);
+    private static final Duration MAX_WAIT = Duration.ofMinutes(1);
     private static final int THREADS = 4;
 
     @Parameters(arity = "0..1", paramLabel = "URI", description = "The store. Default: see --provider.")
@@ -72,7 +72,7 @@ public final class LoadCommand extends ProviderCommand {
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
             List<Lease> held = new ArrayList<>();
             for (int i = 0; i < leases; i++) {
-                held.add(client.acquire(LeaseSpec.of(prefix + "held-" + i).ttl(ttl), LONGEST_GRANT));
+                held.add(client.acquire(LeaseSpec.of(prefix + "held-" + i).ttl(ttl), MAX_WAIT));
             }
             console.line("holds " + leases + " leases");
             long start = System.nanoTime();
@@ -109,7 +109,7 @@ public final class LoadCommand extends ProviderCommand {
         while (!stopped) {
             long start = System.nanoTime();
             try {
-                Lease lease = client.acquire(spec, LONGEST_GRANT);
+                Lease lease = client.acquire(spec, MAX_WAIT);
                 slowestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
                 granted.incrementAndGet();
                 lease.close();

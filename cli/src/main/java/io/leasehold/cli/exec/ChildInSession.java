@@ -23,7 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * COMMAND in a session of its own, so that signals reach every process that it starts. A {@link SessionGuard} ends the session if this
+ * Runs COMMAND in a session of its own, so that signals reach every process that it starts. A {@link SessionGuard} ends the session if this
  * process cannot.
  *
  * <p>The first process of the session starts before the lease is acquired, because the record of the lease names the session. It
@@ -69,7 +69,7 @@ final class ChildInSession extends ChildProcess {
             ProcessBuilder builder = JobEnvironment.ofThisProcess().throughShell(line, command);
             builder.environment().putAll(environment);
             this.process = builder.start();
-            guard.tell(process.pid() + " - -");
+            guard.send(process.pid() + " - -");
             awaitSession();
         } catch (IOException | InterruptedException | RuntimeException e) {
             guard.close();
@@ -124,7 +124,7 @@ final class ChildInSession extends ChildProcess {
         if (!guard.isWell()) {
             SessionGuard failed = guard;
             guard = new SessionGuard(fifo);
-            guard.tell(process.pid() + " - -");
+            guard.send(process.pid() + " - -");
             failed.discard();
             killAt = 0;
         }
@@ -132,7 +132,7 @@ final class ChildInSession extends ChildProcess {
         long termAt = now + hundredths(lease.remaining());
         long newKillAt = termAt + hundredths(graceAfterLoss);
         if (newKillAt > killAt + 2) { // a smaller difference is only the resolution of the clock
-            guard.tell(process.pid() + " " + termAt + " " + newKillAt);
+            guard.send(process.pid() + " " + termAt + " " + newKillAt);
             killAt = newKillAt;
         }
     }

@@ -11,7 +11,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * COMMAND and all processes that it starts. On Linux they run in a session of their own, see {@link ChildInSession}. Elsewhere COMMAND is
+ * Starts COMMAND, and signals and stops it with all processes that it starts.
+ * On Linux they run in a session of their own, see {@link ChildInSession}. Elsewhere COMMAND is
  * a {@link PlainChild} of this process.
  *
  * <p>One thread uses a child process. Only {@link #signal} may be called by another one.

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasehold elect}: does the same as {@code exec} until it gets a signal. */
+/** {@code leasehold elect}: runs COMMAND each time it acquires KEY, until it gets a signal. */
 @Command(
         name = "elect",
         header = "Run COMMAND whenever this process is the leader.",

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Tells the arguments of COMMAND from those of {@code exec}, {@code elect} and {@code gate} if the user wrote no {@code --} before COMMAND. */
+/** Separates the arguments of COMMAND from those of {@code exec}, {@code elect} and {@code gate} if the user wrote no {@code --} before COMMAND. */
 public final class JobArguments {
 
     private static final String END = "--";

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * The environment with which the user started {@code leasehold}, and which COMMAND gets. The JVM has another one, so the launcher saves it; see
+ * Gives COMMAND the environment with which the user started {@code leasehold}. The JVM has another one, so the launcher saves it; see
  * {@code packaging/environment.sh}. Without a launcher, it is that of the JVM.
  */
 public final class JobEnvironment {

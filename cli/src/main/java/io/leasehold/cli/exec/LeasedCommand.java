@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 abstract class LeasedCommand extends ProviderCommand {
 
     /** With a shorter ttl, COMMAND might not be stopped in time: the scripts that do it must start first. */
-    private static final Duration SMALLEST_TTL = Duration.ofSeconds(1);
+    private static final Duration MIN_TTL = Duration.ofSeconds(1);
 
     /** A filter such as tee ends a moment after the script that feeds it. */
     private static final Duration LAST_OUTPUT = Duration.ofMillis(200);
@@ -73,10 +73,10 @@ abstract class LeasedCommand extends ProviderCommand {
     /** Refuses options that are out of their limits, before anything is started. */
     final void validate() {
         if (atMostFor != null) {
-            Arguments.requireAtLeast(SMALLEST_TTL, "--at-most-for", atMostFor);
+            Arguments.requireAtLeast(MIN_TTL, "--at-most-for", atMostFor);
         }
         LeaseSpec unused = spec();
-        Arguments.requireAtLeast(SMALLEST_TTL, "--ttl", ttl);
+        Arguments.requireAtLeast(MIN_TTL, "--ttl", ttl);
         Arguments.requireAtLeast(Duration.ZERO, "--grace", grace);
         String unusedUri = resolve("", System.getenv());
     }
@@ -136,17 +136,17 @@ abstract class LeasedCommand extends ProviderCommand {
     private ChildProcess prepareChild() throws IOException, InterruptedException {
         Map<String, String> environment = Map.of(ChildProcess.KEY, key, "LEASEHOLD_HOLDER", holder.text());
         // others get KEY a fifth of the ttl after the loss; the rest of it is for clocks that run at other rates
-        Duration graceAfterLoss = Durations.min(grace, shortestLife().dividedBy(10));
+        Duration graceAfterLoss = Durations.min(grace, minLeaseDuration().dividedBy(10));
         return ChildProcess.prepare(command, environment, graceAfterLoss, console);
     }
 
-    private Duration shortestLife() {
+    private Duration minLeaseDuration() {
         return atMostFor == null ? ttl : Durations.min(ttl, atMostFor);
     }
 
     /** Runs COMMAND until it ends or the lease is lost. Releases the lease when no process of COMMAND is left. */
     final int runWhileHeld(Signals signals, ChildProcess child, Lease lease) throws InterruptedException {
-        Duration period = Durations.min(shortestLife().dividedBy(50), Duration.ofMillis(250));
+        Duration period = Durations.min(minLeaseDuration().dividedBy(50), Duration.ofMillis(250));
         try (lease;
                 child) {
             child.extendDeadline(lease);

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Does the duty of PID 1 in a container: each process whose parent has ended becomes our child, and stays a zombie until we reap it. Java has no API
+ * Reaps orphans as PID 1 of a container: each process whose parent has ended becomes our child, and stays a zombie until we reap it. Java has no API
  * for that, so the launcher opens {@code java.lang}.
  */
 public final class OrphanReaper {

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * COMMAND as a plain child of this process. When it is stopped, its descendants that this process can still see are stopped too. If
+ * Runs COMMAND as a plain child of this process. When it is stopped, its descendants that this process can still see are stopped too. If
  * this process is killed or stopped, COMMAND runs on.
  */
 final class PlainChild extends ChildProcess {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What {@code /proc} tells of processes, see proc(5). On other systems, there seem to be none. */
+/** Reads the state of processes from {@code /proc}, see proc(5). On other systems, there seem to be none. */
 final class Processes {
 
     private static final Set<String> CRON = Set.of("cron", "crond", "anacron", "CRON");

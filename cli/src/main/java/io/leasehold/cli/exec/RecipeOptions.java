@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options with which {@code leasehold exec} takes a permit, a read lease or a write lease in place of the lease of KEY. */
+/** Reads the options with which {@code leasehold exec} takes a permit, a read lease or a write lease in place of the lease of KEY. */
 final class RecipeOptions {
 
     static final String PERMITS = "--permits";

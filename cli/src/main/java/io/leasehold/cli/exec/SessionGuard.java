@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A second process that ends the session of COMMAND when this one cannot: at the deadline if this process was stopped, at once if
+ * Runs a second process that ends the session of COMMAND when this one cannot: at the deadline if this process was stopped, at once if
  * it was killed. The guard has its own session too, so that signals for the others do not reach it. If it dies or hangs, it is
  * replaced. The script is {@code session.sh}.
  */
@@ -67,8 +67,8 @@ final class SessionGuard implements AutoCloseable {
         return process.isAlive() && unanswered < MAX_UNANSWERED;
     }
 
-    /** Tells the guard its session, the time for TERM and the time for KILL. It answers each message with a line. */
-    void tell(String state) {
+    /** Sends the guard its session, the time for TERM and the time for KILL. It answers each message with a line. */
+    void send(String state) {
         try {
             InputStream answers = process.getInputStream();
             if (answers.available() > 0) {

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.StreamSupport;
 
 /**
- * What {@code raft status} shows of a group.
+ * Collects and shows the state of a group for {@code raft status}.
  *
  * @param serves whether a majority has confirmed a read
  * @param members what each said after that, with its address
@@ -19,9 +19,9 @@ import java.util.stream.StreamSupport;
 record GroupStatus(boolean serves, List<ObjectNode> members) {
 
     /** Under load, no member has applied every entry. */
-    private static final long MOST_BEHIND = 1_000;
+    private static final long MAX_BEHIND = 1_000;
 
-    private static final int MOST_ROUNDS = 3;
+    private static final int MAX_ROUNDS = 3;
 
     /** Gives the answer of each member by its address. */
     interface Members {
@@ -32,7 +32,7 @@ record GroupStatus(boolean serves, List<ObjectNode> members) {
     static GroupStatus ask(BooleanSupplier serves, Members members) throws InterruptedException {
         for (int round = 1; ; round++) {
             GroupStatus status = of(serves.getAsBoolean(), members.answers());
-            if (status.serves() == status.showsLeaderWithMajority() || round == MOST_ROUNDS) {
+            if (status.serves() == status.showsLeaderWithMajority() || round == MAX_ROUNDS) {
                 return status;
             }
         }
@@ -80,7 +80,7 @@ record GroupStatus(boolean serves, List<ObjectNode> members) {
     boolean isWhole() {
         List<String> ready = members.stream()
                 .filter(member -> member.path("ready").asBoolean(member.has("member"))) // 0.1.0 began to tell it
-                .filter(member -> behind(member) <= MOST_BEHIND)
+                .filter(member -> behind(member) <= MAX_BEHIND)
                 .map(GroupStatus::voter)
                 .toList();
         return !voters().isEmpty() && ready.containsAll(voters());

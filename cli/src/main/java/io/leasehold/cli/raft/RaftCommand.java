@@ -35,7 +35,7 @@ public final class RaftCommand {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
-    private static final long LOOK_EVERY_MILLIS = 200;
+    private static final long POLL_PERIOD_MILLIS = 200;
 
     /** Longer than an election. */
     private static final Duration SERVE_TIMEOUT = Duration.ofSeconds(5);
@@ -78,7 +78,7 @@ public final class RaftCommand {
             GroupStatus status = ask(group);
             while (!(status.serves() && status.isWhole())
                     && Duration.ofNanos(System.nanoTime() - start).compareTo(wait) < 0) {
-                TimeUnit.MILLISECONDS.sleep(LOOK_EVERY_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(POLL_PERIOD_MILLIS);
                 status = ask(group);
             }
             if (json) {

@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that name a Raft member and its directory. */
+/** Reads the options that name a Raft member and its directory. */
 final class RaftMemberOptions {
 
     @Option(names = "--config", paramLabel = "FILE", description = """

@@ -10,6 +10,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold inspect}: shows the record of one key, and the recipes of that name. */
 @Command(
         name = "inspect",
         header = "Show who holds KEY.",

@@ -25,10 +25,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the looks at all leases of a provider, and remembers for an hour what changed between two of them. A look comes in pages, and may take
+ * Compares the polls of all leases of a provider, and remembers for an hour what changed between two of them. A poll comes in pages, and may take
  * long. It costs the same, however many people see its result.
  *
- * <p>One thread looks. Any thread may ask for the result.
+ * <p>One thread polls. Any thread may ask for the result.
  */
 public final class LeaseMonitor {
 
@@ -38,7 +38,7 @@ public final class LeaseMonitor {
     /** How many changes are remembered: so many losses, and as many others. */
     static final int MAX_CHANGES = 1_000;
 
-    /** The attribute in which {@code exec} tells its {@code --at-most-for}. A release does not say why it came. */
+    /** The attribute in which {@code exec} stores its {@code --at-most-for}. A release does not say why it came. */
     public static final String LIMIT = "leasehold.atMostFor";
 
     private static final Duration SLOW = Duration.ofSeconds(10);
@@ -48,7 +48,7 @@ public final class LeaseMonitor {
 
     private final Map<String, InvalidLeaseRecordException> unreadable = new HashMap<>();
 
-    /** The keys that the look under way has shown. */
+    /** The keys that the poll under way has shown. */
     private final Set<String> shown = new HashSet<>();
 
     private final Deque<Change> losses = new ArrayDeque<>();
@@ -59,13 +59,13 @@ public final class LeaseMonitor {
 
     private final Deque<Outage> outages = new ArrayDeque<>();
 
-    /** Of the first page of the last whole look, and of the look under way. */
-    private long lastLookNanos;
+    /** Of the first page of the last whole poll, and of the poll under way. */
+    private long lastPollNanos;
 
-    private long lookNanos;
+    private long pollNanos;
     private boolean hasSeenAll;
-    private @Nullable Instant firstLook;
-    private @Nullable Instant lastLook;
+    private @Nullable Instant firstPoll;
+    private @Nullable Instant lastPoll;
 
     /** Made when somebody asks for it. */
     private @Nullable Result result;
@@ -79,7 +79,7 @@ public final class LeaseMonitor {
     enum Kind {
         GRANTED,
         RELEASED,
-        /** It was over at the next look, and nothing shows whether it was released. */
+        /** It was over at the next poll, and nothing shows whether it was released. */
         ENDED,
         EXPIRED,
         REVOKED,
@@ -92,20 +92,20 @@ public final class LeaseMonitor {
         }
     }
 
-    /** Something that happened to the lease of a holder, at the time of the look that showed it. */
+    /** Something that happened to the lease of a holder, at the time of the poll that showed it. */
     public record Change(Instant at, Kind kind, String key, String holder, String detail) {}
 
-    /** A time without looks, because the provider did not answer. */
+    /** A time without polls, because the provider did not answer. */
     public record Outage(Instant from, Instant until, String why) {}
 
     /**
      * What is known of a key.
      *
      * @param since when its last grant, release or revocation was seen
-     * @param beatNanos the first look that showed its last heartbeat
-     * @param beforeNanos the look before that one: the heartbeat was sent later
-     * @param isLost whether the loss of this lease has been told
-     * @param readNanos the last look that showed it
+     * @param beatNanos the first poll that showed its last heartbeat
+     * @param beforeNanos the poll before that one: the heartbeat was sent later
+     * @param isLost whether the loss of this lease has been reported
+     * @param readNanos the last poll that showed it
      */
     public record Seen(
             LeaseRecord record,
@@ -119,7 +119,7 @@ public final class LeaseMonitor {
     /**
      * All that was known after the last page.
      *
-     * @param hasAllKeys false until the first look has ended
+     * @param hasAllKeys false until the first poll has ended
      */
     public record Result(
             List<Seen> keys,
@@ -128,13 +128,13 @@ public final class LeaseMonitor {
             List<Change> others,
             Map<Long, Integer> lossesPerMinute,
             List<Outage> outages,
-            Optional<Instant> firstLook,
-            Optional<Instant> lastLook,
+            Optional<Instant> firstPoll,
+            Optional<Instant> lastPoll,
             boolean hasAllKeys) {
 
         /** A lease does not become overdue while other keys are read. */
         public RecordView view(Seen key, Instant now) {
-            return new RecordView(key.record(), now.minus(Duration.between(key.readAt(), lastLook.orElse(now))));
+            return new RecordView(key.record(), now.minus(Duration.between(key.readAt(), lastPoll.orElse(now))));
         }
     }
 
@@ -153,14 +153,14 @@ public final class LeaseMonitor {
         shown.clear();
     }
 
-    /** Takes some records of the look under way. */
+    /** Takes some records of the poll under way. */
     public synchronized void saw(
             List<LeaseRecord> records, List<InvalidLeaseRecordException> damaged, Instant now, long nanos) {
         answered(now, nanos);
         for (LeaseRecord record : records) {
             Seen before = seen.get(record.key());
             if (before == null && hasSeenAll) {
-                before = new Seen(LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false, now, lastLookNanos);
+                before = new Seen(LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false, now, lastPollNanos);
             }
             seen.put(record.key(), before == null ? found(record, now, nanos) : compare(before, record, now, nanos));
             unreadable.remove(record.key());
@@ -172,7 +172,7 @@ public final class LeaseMonitor {
         }
     }
 
-    /** The look has shown all keys. Those that it has not shown are deleted. */
+    /** The poll has shown all keys. Those that it has not shown are deleted. */
     public synchronized void sawAll(Instant now, long nanos) {
         answered(now, nanos);
         seen.forEach((key, before) -> {
@@ -180,13 +180,13 @@ public final class LeaseMonitor {
                     && before.record().namesLease()
                     && !LeaseRules.isMinimumHold(before.record())
                     && !before.isLost()) {
-                tell(now, Kind.DELETED, before.record(), "its record was deleted");
+                report(now, Kind.DELETED, before.record(), "its record was deleted");
             }
         });
         seen.keySet().retainAll(shown);
         unreadable.keySet().retainAll(shown);
         shown.clear();
-        lastLookNanos = lookNanos;
+        lastPollNanos = pollNanos;
         hasSeenAll = true;
     }
 
@@ -195,10 +195,10 @@ public final class LeaseMonitor {
         running = null;
         failingSince = null;
         if (shown.isEmpty()) {
-            lookNanos = nanos;
+            pollNanos = nanos;
         }
-        firstLook = firstLook == null ? now : firstLook;
-        lastLook = now;
+        firstPoll = firstPoll == null ? now : firstPoll;
+        lastPoll = now;
         forget(now.minus(MEMORY));
         result = null;
     }
@@ -213,7 +213,7 @@ public final class LeaseMonitor {
                 .toList();
     }
 
-    /** What was lost before the first look is not told. */
+    /** What was lost before the first poll is not reported. */
     private static Seen found(LeaseRecord record, Instant now, long nanos) {
         Duration left = Duration.between(now, record.expiresAt());
         boolean isLost = !new RecordView(record, now).stateInJson().equals("held");
@@ -226,23 +226,23 @@ public final class LeaseMonitor {
         boolean isLost = before.isLost();
         boolean isSameLease = record.leaseId().equals(old.leaseId()) && record.generation() == old.generation();
         if (old.namesLease() && !isLost) {
-            isLost = tellEnd(before, record, now, nanos);
+            isLost = reportEnd(before, record, now, nanos);
         }
         if (LeaseRules.isMinimumHold(record) && !isSameLease) {
-            tell(
+            report(
                     now,
                     Kind.RELEASED,
                     record,
                     "a minimum hold keeps the key taken for " + Durations.rounded(record.ttl()));
         } else if (record.generation() > old.generation()) {
             boolean isNext = record.generation() == old.generation() + 1 || old.generation() == 0;
-            tell(
+            report(
                     now,
                     Kind.GRANTED,
                     record,
                     "token " + token(record) + (isNext ? "" : "; those after " + token(old) + " were not seen"));
             if (!record.namesLease()) {
-                tell(now, Kind.RELEASED, record, "between two looks");
+                report(now, Kind.RELEASED, record, "between two looks");
             }
         }
         boolean isSilent =
@@ -262,7 +262,7 @@ public final class LeaseMonitor {
     }
 
     /** Whether the holder has lost its lease, as far as the records show. */
-    private boolean tellEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
+    private boolean reportEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
         LeaseRecord old = before.record();
         Optional<LeaseId> lease = old.leaseId();
         Optional<LeaseRecord.Revocation> revoked =
@@ -271,7 +271,7 @@ public final class LeaseMonitor {
         if (revoked.isPresent()) {
             String successor =
                     record.reservedFor().map(to -> "; handed over to " + to).orElse("");
-            tell(
+            report(
                     now,
                     LeaseRules.isMinimumHold(old) ? Kind.RELEASED : Kind.REVOKED,
                     old,
@@ -285,13 +285,17 @@ public final class LeaseMonitor {
                     && record.expiresAt().equals(old.expiresAt())
                     && silent >= record.lasts().toNanos();
             if (isFenced) {
-                tell(now, Kind.FENCED, old, "term " + record.term() + " was published, and its term is " + old.term());
+                report(
+                        now,
+                        Kind.FENCED,
+                        old,
+                        "term " + record.term() + " was published, and its term is " + old.term());
             } else if (isExpired) {
-                tell(now, Kind.EXPIRED, old, noHeartbeatFor(silent));
+                report(now, Kind.EXPIRED, old, noHeartbeatFor(silent));
             }
             return isFenced || isExpired;
         } else if (hasEndedAtLimit(before, now)) {
-            tell(
+            report(
                     now,
                     Kind.EXPIRED,
                     old,
@@ -300,9 +304,9 @@ public final class LeaseMonitor {
                 || record.lastReleased().equals(lease)) {
             String successor =
                     record.reservedFor().map(to -> "handed over to " + to).orElse("");
-            tell(now, Kind.RELEASED, old, successor);
+            report(now, Kind.RELEASED, old, successor);
         } else {
-            tellTakenOver(before, record, now, nanos);
+            reportTakenOver(before, record, now, nanos);
         }
         return true;
     }
@@ -311,17 +315,17 @@ public final class LeaseMonitor {
      * Somebody else was granted the key, and the record does not say how the lease before ended. Nobody can take a lease before it was silent for its
      * ttl, and a holder sends five heartbeats in that time.
      */
-    private void tellTakenOver(Seen before, LeaseRecord record, Instant now, long nanos) {
+    private void reportTakenOver(Seen before, LeaseRecord record, Instant now, long nanos) {
         LeaseRecord old = before.record();
         long ttl = old.lasts().toNanos();
         long silentAtLeast = before.readNanos() - before.beatNanos();
         if (nanos - before.beforeNanos() < ttl) {
-            tell(now, Kind.RELEASED, old, "");
+            report(now, Kind.RELEASED, old, "");
         } else if (silentAtLeast >= ttl / 2) {
             String next = record.holder().map(HolderId::text).orElse("somebody");
-            tell(now, Kind.EXPIRED, old, noHeartbeatFor(silentAtLeast) + "; taken over by " + next);
+            report(now, Kind.EXPIRED, old, noHeartbeatFor(silentAtLeast) + "; taken over by " + next);
         } else {
-            tell(now, Kind.ENDED, old, "released or expired, between two looks");
+            report(now, Kind.ENDED, old, "released or expired, between two looks");
         }
     }
 
@@ -339,7 +343,7 @@ public final class LeaseMonitor {
         return "no heartbeat for " + Durations.text(Duration.ofNanos(nanos).truncatedTo(ChronoUnit.SECONDS));
     }
 
-    private void tell(Instant now, Kind kind, LeaseRecord lease, String detail) {
+    private void report(Instant now, Kind kind, LeaseRecord lease, String detail) {
         String holder = lease.holder().map(HolderId::text).orElse("-");
         Deque<Change> changes = kind.isLoss() ? losses : others;
         changes.addFirst(new Change(now, kind, lease.key(), holder, detail));
@@ -363,7 +367,7 @@ public final class LeaseMonitor {
         }
     }
 
-    /** Since when the provider has not answered. A look that takes long counts, too. */
+    /** Since when the provider has not answered. A poll that takes long counts, too. */
     public synchronized Optional<Outage> outage(Instant now) {
         if (failingSince != null) {
             return Optional.of(new Outage(failingSince, now, failure));
@@ -384,8 +388,8 @@ public final class LeaseMonitor {
                     List.copyOf(others),
                     Map.copyOf(lossesPerMinute),
                     List.copyOf(outages),
-                    Optional.ofNullable(firstLook),
-                    Optional.ofNullable(lastLook),
+                    Optional.ofNullable(firstPoll),
+                    Optional.ofNullable(lastPoll),
                     hasSeenAll);
         }
         return result;

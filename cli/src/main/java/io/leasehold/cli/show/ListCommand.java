@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold list}: prints a row for each key or recipe of the store. */
 @Command(
         name = "list",
         header = "List the keys that have a record in the store.",

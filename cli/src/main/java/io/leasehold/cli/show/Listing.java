@@ -10,7 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The output of {@code leasehold list}: any number of keys in their order, and those that cannot be read last. */
+/** Prints the output of {@code leasehold list}: any number of keys in their order, and those that cannot be read last. */
 final class Listing implements Closeable {
 
     private static final List<String> HEADING = List.of("STATE", "TOKEN", "HOLDER", "KEY");

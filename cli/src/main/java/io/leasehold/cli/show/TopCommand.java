@@ -16,6 +16,7 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold top}: polls the store, and shows the held keys first. */
 @Command(
         name = "top",
         header = "Show the keys of a store, and refresh the list.",
@@ -48,28 +49,28 @@ public final class TopCommand extends ProviderCommand {
     private int rows;
 
     @Option(names = "--looks", paramLabel = "N", description = "Stop after N lists. Default: when interrupted.")
-    private int looks = Integer.MAX_VALUE;
+    private int polls = Integer.MAX_VALUE;
 
     @Override
     public Integer call() throws InterruptedException {
         Arguments.requireAtLeast(Duration.ofMillis(100), "--every", period);
-        if (rows < 1 || looks < 1) {
-            throw new IllegalArgumentException("--rows is " + rows + " and --looks is " + looks + "; the minimum is 1");
+        if (rows < 1 || polls < 1) {
+            throw new IllegalArgumentException("--rows is " + rows + " and --looks is " + polls + "; the minimum is 1");
         }
         try (LeaseClient client = client(uri).open()) {
             TopRows top = new TopRows(rows, Instant.now());
-            for (int look = 1; look <= looks && !console.isBroken(); look++) {
-                look(client, top);
-                if (look < looks) {
+            for (int poll = 1; poll <= polls && !console.isBroken(); poll++) {
+                poll(client, top);
+                if (poll < polls) {
                     TimeUnit.NANOSECONDS.sleep(period.toNanos());
-                    top.beginNextLook(Instant.now());
+                    top.beginNextPoll(Instant.now());
                 }
             }
             return ExitCode.OK;
         }
     }
 
-    private void look(LeaseClient client, TopRows top) throws InterruptedException {
+    private void poll(LeaseClient client, TopRows top) throws InterruptedException {
         List<RecordView> unreadable = new ArrayList<>();
         AtomicLong damaged = new AtomicLong();
         client.admin().scan(prefix, PAGE_TIMEOUT, (records, damages) -> {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** The keys that {@code leasehold top} shows first, out of any number. It remembers the first {@value #REMEMBERED} from one look to the next. */
+/** Selects the keys that {@code leasehold top} shows first, out of any number. It remembers the first {@value #REMEMBERED} from one poll to the next. */
 final class TopRows {
 
     static final int REMEMBERED = 10_000;
@@ -20,12 +20,12 @@ final class TopRows {
             .thenComparing(row -> row.view().key());
 
     private final int capacity;
-    private final Instant firstLook;
+    private final Instant firstPoll;
     private final TreeSet<Row> sorted = new TreeSet<>(ORDER);
     private Map<String, Row> rows = new HashMap<>();
     private Map<String, Row> before = Map.of();
-    private Instant look;
-    private Instant lookBefore;
+    private Instant poll;
+    private Instant pollBefore;
     private boolean knewAll;
     private long keys;
     private long held;
@@ -33,26 +33,26 @@ final class TopRows {
     /**
      * A key.
      *
-     * @param view at the time when it was read: a look at many keys may outlast a ttl
-     * @param since the look that showed its last grant, release or revocation
+     * @param view at the time when it was read: a poll of many keys may outlast a ttl
+     * @param since the poll that showed its last grant, release or revocation
      */
     record Row(RecordView view, int rank, Instant since) {}
 
-    /** Begins the first look. */
+    /** Begins the first poll. */
     TopRows(int shown, Instant now) {
         this.capacity = Math.max(shown, REMEMBERED);
-        this.firstLook = now;
-        this.look = now;
-        this.lookBefore = now;
+        this.firstPoll = now;
+        this.poll = now;
+        this.pollBefore = now;
     }
 
-    void beginNextLook(Instant now) {
+    void beginNextPoll(Instant now) {
         knewAll = keys == rows.size();
         before = rows;
         rows = new HashMap<>();
         sorted.clear();
-        lookBefore = look;
-        look = now;
+        pollBefore = poll;
+        poll = now;
         keys = 0;
         held = 0;
     }
@@ -77,13 +77,13 @@ final class TopRows {
     private Instant since(LeaseRecord record) {
         Row last = before.get(record.key());
         if (last == null) {
-            return knewAll || record.acquiredAt().isAfter(lookBefore) ? look : firstLook;
+            return knewAll || record.acquiredAt().isAfter(pollBefore) ? poll : firstPoll;
         }
         LeaseRecord old = last.view().record();
         boolean isSame = record.leaseId().equals(old.leaseId())
                 && record.generation() == old.generation()
                 && record.revoked().equals(old.revoked());
-        return isSame ? last.since() : look;
+        return isSame ? last.since() : poll;
     }
 
     List<Row> first(int count) {

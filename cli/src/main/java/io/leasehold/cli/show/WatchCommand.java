@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
+/** {@code leasehold watch}: prints each change of one key. */
 @Command(
         name = "watch",
         header = "Show each change of KEY until you interrupt it.",

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A row of the web page: a key, or a recipe. What is needed often to count and to sort is kept.
+ * Shows a key or a recipe as a row of the web page. It caches the values by which rows are counted and sorted.
  *
  * @param views one for each key of the row
  */

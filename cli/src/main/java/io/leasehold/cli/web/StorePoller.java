@@ -12,11 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads all records for a {@link LeaseMonitor}, and bounds the load on the store. It pauses between the pages of a look and between two looks, for as
- * long as the reads before have earned. While no browser asks, it goes on slowly, so that the page can tell what was lost meanwhile. In a look that
+ * Reads all records for a {@link LeaseMonitor}, and bounds the load on the store. It pauses between the pages of a poll and between two polls, for as
+ * long as the reads before have earned. While no browser asks, it goes on slowly, so that the page can tell what was lost meanwhile. In a poll that
  * takes long, it reads the held keys again between the pages.
  *
- * <p>One thread looks. Any thread may call {@link #browserAsked}.
+ * <p>One thread polls. Any thread may call {@link #browserAsked}.
  */
 final class StorePoller {
 
@@ -62,8 +62,8 @@ final class StorePoller {
         watchedUntilNanos = clock.nanoTime() + period.plus(BROWSER_STAYS).toNanos();
     }
 
-    /** Reads all records. If that fails, the next look begins again. */
-    void look(LeaseClient client, String prefix) throws InterruptedException {
+    /** Reads all records. If that fails, the next poll begins again. */
+    void poll(LeaseClient client, String prefix) throws InterruptedException {
         resumedNanos = clock.nanoTime();
         monitor.begin(now());
         try {
@@ -102,11 +102,12 @@ final class StorePoller {
     }
 
     /** Waits until more records may be read, and at least for that time. */
-    void pause(Duration least) throws InterruptedException {
+    void pause(Duration minPause) throws InterruptedException {
         long start = clock.nanoTime();
-        Duration watched = Durations.max(least, Duration.ofSeconds(reads).dividedBy(readsPerSecond));
+        Duration watched = Durations.max(minPause, Duration.ofSeconds(reads).dividedBy(readsPerSecond));
         Duration idle = Durations.max(
-                Durations.max(least, Duration.ofSeconds(reads * IDLE_SLOWDOWN).dividedBy(readsPerSecond)),
+                Durations.max(
+                        minPause, Duration.ofSeconds(reads * IDLE_SLOWDOWN).dividedBy(readsPerSecond)),
                 Duration.ofNanos(start - resumedNanos).multipliedBy(IDLE_REST));
         while (true) {
             long now = clock.nanoTime();

@@ -54,8 +54,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code leasehold ui}: a web page with all leases. One thread looks at the provider. The browsers ask only this
- * process, and get the result of the last look.
+ * {@code leasehold ui}: serves a web page with all leases. One thread polls the store. The browsers ask only this
+ * process, and get the result of the last poll.
  */
 @Command(
         name = "ui",
@@ -72,9 +72,9 @@ import picocli.CommandLine.Option;
         footer = "  leasehold ui --provider etcd://db1:2379 --token-file token")
 public final class UiCommand extends ProviderCommand {
 
-    private static final int SHORTEST_TOKEN = 16;
-    private static final int LARGEST_REQUEST = 16 * 1024;
-    private static final int MOST_ROWS = 2_000;
+    private static final int MIN_TOKEN_LENGTH = 16;
+    private static final int MAX_REQUEST_BYTES = 16 * 1024;
+    private static final int MAX_ROWS = 2_000;
     private static final int BROWSERS_AT_A_TIME = 16;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final Duration FIRST_PERIOD = Duration.ofMillis(200);
@@ -160,7 +160,7 @@ public final class UiCommand extends ProviderCommand {
             String url =
                     "http://" + address.getHost() + ":" + server.getAddress().getPort() + "/";
             print(url + " shows the leases; end it with Ctrl-C", Map.of("url", url));
-            lookUntilInterrupted(client, poller);
+            pollUntilInterrupted(client, poller);
             return ExitCode.OK;
         } finally {
             server.stop(0);
@@ -170,9 +170,9 @@ public final class UiCommand extends ProviderCommand {
 
     private static byte[] authorization(Path file) {
         String token = firstLine("--token-file", file);
-        if (token.length() < SHORTEST_TOKEN || !token.matches("[!-~]*")) {
+        if (token.length() < MIN_TOKEN_LENGTH || !token.matches("[!-~]*")) {
             throw new IllegalArgumentException("the token in the first line of " + file + " has " + token.length()
-                    + " characters; it needs at least " + SHORTEST_TOKEN + " of ASCII, without spaces");
+                    + " characters; it needs at least " + MIN_TOKEN_LENGTH + " of ASCII, without spaces");
         }
         return ("Bearer " + token).getBytes(StandardCharsets.US_ASCII);
     }
@@ -206,23 +206,23 @@ public final class UiCommand extends ProviderCommand {
     }
 
     /** A provider that is away does not end the command. A setting that cannot be right does. */
-    private void lookUntilInterrupted(LeaseClient client, StorePoller poller) throws InterruptedException {
-        boolean hasLooked = false;
+    private void pollUntilInterrupted(LeaseClient client, StorePoller poller) throws InterruptedException {
+        boolean hasPolled = false;
         while (true) {
             try {
-                poller.look(client, prefix);
-                hasLooked = true;
+                poller.poll(client, prefix);
+                hasPolled = true;
             } catch (RuntimeException e) {
                 RuntimeException cause = e.getCause() instanceof RuntimeException found ? found : e;
                 boolean isLasting = cause instanceof IllegalArgumentException
                         || cause instanceof UnsafeBackendException
                         || cause instanceof UnsupportedOperationException;
-                if (!hasLooked && isLasting) {
+                if (!hasPolled && isLasting) {
                     throw cause;
                 }
                 monitor.failed(message(e));
             }
-            poller.pause(hasLooked ? period : FIRST_PERIOD);
+            poller.pause(hasPolled ? period : FIRST_PERIOD);
         }
     }
 
@@ -305,7 +305,7 @@ public final class UiCommand extends ProviderCommand {
         return query;
     }
 
-    /** What the last look has shown, as far as a browser wants it. */
+    /** What the last poll has shown, as far as a browser wants it. */
     private Map<String, Object> leases(Map<String, String> query, Instant now) {
         Result result = monitor.result();
         List<PageRow> keys = new ArrayList<>();
@@ -335,8 +335,8 @@ public final class UiCommand extends ProviderCommand {
         answer.put("now", now);
         answer.put("periodMillis", period.toMillis());
         answer.put("mayChange", authorization.isPresent());
-        result.firstLook().ifPresent(first -> answer.put("firstLook", first));
-        result.lastLook().ifPresent(last -> answer.put("lastLook", last));
+        result.firstPoll().ifPresent(first -> answer.put("firstLook", first));
+        result.lastPoll().ifPresent(last -> answer.put("lastLook", last));
         monitor.outage(now).ifPresent(outage -> answer.put("outage", outage));
         answer.put("keys", keys.size());
         answer.put("hasAllKeys", result.hasAllKeys());
@@ -357,8 +357,8 @@ public final class UiCommand extends ProviderCommand {
 
     private static int limit(Map<String, String> query, String name, int usual) {
         String text = query.getOrDefault(name, Integer.toString(usual));
-        if (!text.matches("\\d{1,4}") || Integer.parseInt(text) > MOST_ROWS) {
-            throw new IllegalArgumentException(name + " is '" + text + "'; the maximum is " + MOST_ROWS);
+        if (!text.matches("\\d{1,4}") || Integer.parseInt(text) > MAX_ROWS) {
+            throw new IllegalArgumentException(name + " is '" + text + "'; the maximum is " + MAX_ROWS);
         }
         return Integer.parseInt(text);
     }
@@ -380,9 +380,9 @@ public final class UiCommand extends ProviderCommand {
                     Map.of("error", "WrongToken"));
             return new Answer(401, "the token is wrong; it is the first line of the file that --token-file names");
         }
-        byte[] body = exchange.getRequestBody().readNBytes(LARGEST_REQUEST + 1);
-        if (body.length > LARGEST_REQUEST) {
-            return new Answer(413, "the request has more than " + LARGEST_REQUEST + " bytes");
+        byte[] body = exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
+        if (body.length > MAX_REQUEST_BYTES) {
+            return new Answer(413, "the request has more than " + MAX_REQUEST_BYTES + " bytes");
         }
         JsonNode request = Console.parseJson(new String(body, StandardCharsets.UTF_8));
         String key = request.path("key").asText();

@@ -162,7 +162,7 @@ class BackupTest {
 
     @Test
     void aFileThatIsNoExportIsRefused() throws Exception {
-        assertThat(refusalOf(new byte[ImportFile.LONGEST_LINE + 1])).contains("line 1 is longer than 65536 bytes");
+        assertThat(refusalOf(new byte[ImportFile.MAX_LINE_LENGTH + 1])).contains("line 1 is longer than 65536 bytes");
         assertThat(refusalOf("[]")).contains("was not written by");
         assertThat(restore(directory.resolve("missing"), "new", 2).err()).contains("it does not exist");
     }

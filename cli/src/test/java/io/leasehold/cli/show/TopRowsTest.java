@@ -18,7 +18,7 @@ class TopRowsTest {
         return new LeaseRecord.Builder(key).generation(1).acquiredAt(START.minusSeconds(60));
     }
 
-    private void look(Instant now, LeaseRecord.Builder last) {
+    private void poll(Instant now, LeaseRecord.Builder last) {
         for (int i = 0; i < FREE_KEYS; i++) {
             top.add(new RecordView(free("a/" + i).build(), now));
         }
@@ -36,12 +36,12 @@ class TopRowsTest {
 
     @Test
     void heldKeysComeFirstAndThenWhatChangedAlsoAmongMoreKeysThanAreRemembered() {
-        look(START, free("z"));
+        poll(START, free("z"));
         assertThat(top.first(3)).map(row -> row.view().key()).containsExactly("held", "dead", "a/0");
         assertThat(top.first(Integer.MAX_VALUE)).hasSize(TopRows.REMEMBERED);
 
-        top.beginNextLook(START.plusSeconds(2));
-        look(START.plusSeconds(2), free("z").generation(2).acquiredAt(START.plusSeconds(1)));
+        top.beginNextPoll(START.plusSeconds(2));
+        poll(START.plusSeconds(2), free("z").generation(2).acquiredAt(START.plusSeconds(1)));
 
         assertThat(top.first(4)).map(row -> row.view().key()).containsExactly("held", "dead", "z", "a/0");
         assertThat(top.keys()).isEqualTo(FREE_KEYS + 3);

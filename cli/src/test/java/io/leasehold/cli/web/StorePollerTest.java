@@ -43,9 +43,9 @@ class StorePollerTest {
         }
     }
 
-    private Duration lookAndPause() throws InterruptedException {
+    private Duration pollAndPause() throws InterruptedException {
         long start = clock.nanoTime();
-        poller.look(client, "");
+        poller.poll(client, "");
         poller.pause(PERIOD);
         return Duration.ofNanos(clock.nanoTime() - start);
     }
@@ -53,7 +53,7 @@ class StorePollerTest {
     @Test
     void fewKeysAreReadOnceInEachPeriodAlsoWithoutABrowser() throws Exception {
         fill(100);
-        assertThat(lookAndPause()).isEqualTo(PERIOD);
+        assertThat(pollAndPause()).isEqualTo(PERIOD);
         assertThat(monitor.result().keys()).hasSize(100);
     }
 
@@ -62,23 +62,23 @@ class StorePollerTest {
         fill(5_000);
         List<Integer> known = new ArrayList<>();
         duringPauses = () -> known.add(monitor.result().keys().size());
-        assertThat(lookAndPause())
+        assertThat(pollAndPause())
                 .isEqualTo(Duration.ofSeconds(5 * StorePoller.IDLE_SLOWDOWN).plus(PERIOD));
         assertThat(known.stream().distinct()).containsExactly(1_000, 2_000, 3_000, 4_000, 5_000);
 
         duringPauses = poller::browserAsked;
-        assertThat(lookAndPause()).isEqualTo(Duration.ofSeconds(5).plus(PERIOD));
+        assertThat(pollAndPause()).isEqualTo(Duration.ofSeconds(5).plus(PERIOD));
         assertThat(monitor.result().hasAllKeys()).isTrue();
         assertThat(monitor.result().outages()).isEmpty();
         assertThat(monitor.result().others()).isEmpty();
     }
 
     @Test
-    void aHeldKeyIsReadAgainBetweenThePagesOfALongLook() throws Exception {
+    void aHeldKeyIsReadAgainBetweenThePagesOfALongPoll() throws Exception {
         fill(5_000);
         Lease lease =
                 client.tryAcquire(LeaseSpec.of("held").ttl(Duration.ofDays(1))).orElseThrow();
-        lookAndPause();
+        pollAndPause();
         List<Duration> ages = new ArrayList<>();
         duringPauses = () -> {
             poller.browserAsked();
@@ -86,9 +86,9 @@ class StorePollerTest {
                     .filter(key -> key.record().key().equals(lease.key()))
                     .forEach(key -> ages.add(Duration.between(key.readAt(), Instant.ofEpochMilli(clock.wallMillis()))));
         };
-        for (int look = 0; look < 2; look++) {
+        for (int poll = 0; poll < 2; poll++) {
             ages.clear();
-            poller.look(client, "");
+            poller.poll(client, "");
         }
         assertThat(ages).isNotEmpty().allMatch(age -> age.compareTo(PERIOD.multipliedBy(2)) < 0);
     }

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Gives the compatibility tests the monitor behind {@code leasehold top} and {@code leasehold ui}, which is private to this package. */
+/** Gives the compatibility tests the monitor behind {@code leasehold top} and {@code leasehold ui}, which is partly private to this package. */
 @NullMarked
 public final class MonitorReport {
 
