@@ -9,6 +9,7 @@ import io.leasehold.cli.base.ExitCode;
 import io.leasehold.cli.base.ProviderCommand;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.fencing.JdbcFencingGate;
+import io.leasehold.internal.text.SharedPhrases;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -97,7 +98,7 @@ public final class PruneCommand extends ProviderCommand {
         try {
             return JdbcFencingGate.on(database).prune(client, prefix);
         } catch (UnsafeBackendException notPrepared) {
-            if (!notPrepared.subject().equals("table leasehold_gate")) {
+            if (!notPrepared.subject().equals(SharedPhrases.UNPREPARED_GATE_TABLE)) {
                 throw notPrepared;
             }
             if (!mayEnable) {

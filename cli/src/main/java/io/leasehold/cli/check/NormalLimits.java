@@ -1,6 +1,7 @@
 package io.leasehold.cli.check;
 
 import io.leasehold.Capability;
+import io.leasehold.internal.text.SharedPhrases;
 import java.util.List;
 import java.util.Map;
 
@@ -10,18 +11,23 @@ import java.util.Map;
  */
 final class NormalLimits {
 
-    private static final String OF_H2 = "H2 writes a commit";
-
     /** Parts of the providers' reasons. HealthyServersTest checks them on real servers. */
     private static final Map<Capability, List<String>> REASONS = Map.of(
-            Capability.CLOCK_FREE_EXPIRY, List.of("unless server-clock=ignored"),
-            Capability.FORGETS_KEYS, List.of("set forget-keys=on"),
+            Capability.CLOCK_FREE_EXPIRY, List.of(SharedPhrases.USES_SERVER_CLOCK),
+            Capability.FORGETS_KEYS, List.of(SharedPhrases.CLEANUP_IS_OFF),
             Capability.PUSH_WATCH,
-                    List.of("only PostgreSQL notifies", "a pooler such as PgBouncer", "only a replica set notifies"),
-            Capability.SURVIVES_RESTART, List.of(OF_H2),
-            Capability.SURVIVES_POWER_LOSS, List.of(OF_H2),
+                    List.of(
+                            SharedPhrases.NO_SQL_NOTIFICATIONS,
+                            SharedPhrases.BEHIND_POOLER,
+                            SharedPhrases.NO_CHANGE_STREAMS),
+            Capability.SURVIVES_RESTART, List.of(SharedPhrases.H2_COMMITS_LATE),
+            Capability.SURVIVES_POWER_LOSS, List.of(SharedPhrases.H2_COMMITS_LATE),
             Capability.SURVIVES_FAILOVER,
-                    List.of("has no replica", "has 1 voting member;", "stands alone", "does not tell when it started"));
+                    List.of(
+                            SharedPhrases.NO_REPLICA,
+                            SharedPhrases.SINGLE_VOTER,
+                            SharedPhrases.NO_ENSEMBLE,
+                            SharedPhrases.NO_START_TIME));
 
     private NormalLimits() {}
 
