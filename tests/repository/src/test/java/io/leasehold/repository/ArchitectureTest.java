@@ -58,6 +58,7 @@ class ArchitectureTest {
     private static final String RAFT_MEMBER = "io.leasehold.raft.member";
     private static final String TCK = "io.leasehold.tck";
     private static final String CLI = "io.leasehold.cli";
+    private static final String SPRING = "io.leasehold.spring";
 
     private static final List<String> PROVIDERS =
             List.of(LOCAL, ETCD, ZOOKEEPER, DYNAMODB, REDIS, JDBC, S3, KUBERNETES, MONGODB, AZURE_BLOB, RAFT);
@@ -92,6 +93,7 @@ class ArchitectureTest {
         ARROWS.put(AZURE_BLOB, List.of(ROOT, SPI, RECORD_STORE, MANIFEST));
         ARROWS.put(RAFT, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
+        ARROWS.put(SPRING, List.of(INTERNAL, ROOT, SPI, RECIPE, FENCING, MONGODB));
         ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE, MANIFEST));
         ARROWS.put(
                 CLI,
@@ -110,11 +112,42 @@ class ArchitectureTest {
                         TCK));
     }
 
+    /** The packages within a module, from the top down. Each is followed by those that it may use, as its package-info.java says. */
+    private static final Map<String, String> ROOMS =
+            Map.of(CLI, """
+            web: admin show base
+            exec: show base
+            raft: base
+            check: base
+            admin: show base
+            show: base
+            base:
+            """, SPRING + ".internal", """
+            startup: method
+            leader: base
+            call: method scope base
+            method: scope base
+            jdbc: scope base
+            scope: base
+            base:
+            """, TCK + ".internal", """
+            storerules: faults harness
+            faults: harness
+            harness:
+            plan:
+            proxy:
+            """, RAFT_MEMBER + ".internal", """
+            service: consensus storage base
+            consensus: storage base
+            storage: base
+            base:
+            """);
+
     private static final JavaClasses OURS = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .withImportOption(location -> !location.contains("/io/leasehold/servers/")) // only tests use it
-            // the integrations are here only for the examples of the manual
-            .withImportOption(location -> Stream.of("spring", "micrometer", "shedlock")
+            // these integrations are here only for the examples of the manual
+            .withImportOption(location -> Stream.of("spring/boot", "micrometer", "shedlock")
                     .noneMatch(name -> location.contains("/io/leasehold/" + name + "/")))
             .importPackages(ROOT);
 
@@ -124,6 +157,53 @@ class ArchitectureTest {
                 .map(arrow -> DynamicTest.dynamicTest(
                         arrow.getKey(),
                         () -> arrows(arrow.getKey(), arrow.getValue()).check(OURS)));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> thePackagesWithinAModuleKeepTheirOrder() {
+        return ROOMS.entrySet().stream()
+                .map(module ->
+                        DynamicTest.dynamicTest(module.getKey(), () -> checkRooms(module.getKey(), module.getValue())));
+    }
+
+    private static void checkRooms(String parent, String rooms) {
+        Set<String> listed = new TreeSet<>();
+        for (String line : rooms.lines().toList()) {
+            String[] allowed = Stream.of(line.split("[: ]+"))
+                    .map(room -> parent + "." + room)
+                    .toArray(String[]::new);
+            assertThat(listed).as("the packages above %s", allowed[0]).doesNotContain(allowed);
+            listed.add(allowed[0]);
+            noClasses()
+                    .that()
+                    .resideInAPackage(allowed[0])
+                    .should()
+                    .dependOnClassesThat(resideInAPackage(andBelow(parent))
+                            .and(JavaClass.Predicates.resideOutsideOfPackages(allowed)))
+                    .check(OURS);
+        }
+        assertThat(OURS.stream().map(JavaClass::getPackageName).filter(name -> name.startsWith(parent + ".")))
+                .hasSameElementsAs(listed);
+    }
+
+    @Test
+    void thePartsOfARaftMemberDoNotKnowItsNodeOrItsConfiguration() {
+        check(noClasses()
+                .that()
+                .resideInAPackage(andBelow(RAFT_MEMBER + ".internal"))
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(RAFT_MEMBER + "\\.(RaftLeaseNode|RaftNodeConfig).*"));
+    }
+
+    @Test
+    void theLowerPartsOfTheClientKnowNeitherLeasesNorCallersNorTheBuilder() {
+        check(noClasses()
+                .that()
+                .haveNameMatching(CLIENT + "\\.(ProviderConnection|OpenCalls|Admission|ValidityClock|ClientThreads).*")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(CLIENT + "\\.(HeldLease|PendingAcquire|EngineBuilder).*"));
     }
 
     @Test
