@@ -76,6 +76,19 @@ class FollowerTest {
     }
 
     @Test
+    void aNotificationThatWasOvertakenCostsNoRequest() throws Exception {
+        LeaseGuard first = watchedLease();
+        TestStore.Entry overtaken = bench.store.stored(KEY).orElseThrow();
+        bench.release(bench.a, first.leaseId());
+        bench.release(bench.a, bench.grant(bench.a, "a").leaseId());
+        pushing.push();
+        pushing.changes.wrote(() -> bench.store.decoded(KEY, overtaken));
+        bench.store.callsSinceLast();
+        granted(bench.acquire(waiter, request("b", 1)));
+        assertThat(bench.store.callsSinceLast()).isEqualTo("0 reads, 1 writes");
+    }
+
+    @Test
     void r9_5_aGrantIsNoHintForWhoWaitsAndAHigherTermIs() throws Exception {
         LeaseGuard guard = bench.grant(bench.a, "a");
         waiter.watchFree(KEY, hints::incrementAndGet);
