@@ -325,6 +325,7 @@ class MongoGateTest {
     }
 
     @Test
+    @Tag("slow")
     void aWriteThatTheDriverRepeatsInVainIsUnknownAndAppliedOnce() {
         FencedDocuments<Document> own = MongoFencingGate.documents(orders, old);
         own.claim(key);

@@ -102,6 +102,7 @@ class SentinelFailoverTest {
     }
 
     @Test
+    @Tag("slow")
     void r3_5_aLaterGrantThatThePromotedReplicaMissedIsNotRepeated() throws Exception {
         try (Opened client = hasty()) {
             client.release(client.acquire("later"));

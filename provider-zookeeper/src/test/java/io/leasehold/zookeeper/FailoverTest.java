@@ -53,6 +53,7 @@ class FailoverTest {
 
     /** Each client reads from a server that may not have heard yet what another one has confirmed to the other client. */
     @Test
+    @Tag("slow")
     void r7_1_aKeyThatOneMemberSawReleasedIsFreeAtOnceOnAnother(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory);
                 LeaseClient one = LeaseClient.open(uri(ensemble.members().get(0)));

@@ -41,6 +41,7 @@ class LockServiceTckTest {
     }
 
     @Test
+    @Tag("slow")
     void aServerMayEndItsLocksLate() {
         MemoryLocksTck.fixtures = () -> new MemoryLocks.Fixture(Flaw.NONE, Duration.ofSeconds(15));
 

@@ -75,6 +75,7 @@ class PausedWriterTest {
 
     /** The control. */
     @Test
+    @Tag("slow")
     void withoutFencedTransactionsItUndoesWhatTheOtherOneCounted() throws Exception {
         try (Instance paused = start();
                 Instance other = start()) {

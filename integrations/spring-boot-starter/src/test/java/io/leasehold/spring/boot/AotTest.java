@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +85,7 @@ class AotTest {
     }
 
     @Test
+    @Tag("slow")
     void fencingThatTheBuildLeftOutStopsTheStart() throws Exception {
         assertThat(processAndStartWithFencing(false))
                 .contains("APPLICATION FAILED TO START", "process-aot")

@@ -112,6 +112,7 @@ class RaftRepairTest {
     }
 
     @Test
+    @Tag("slow")
     void aGroupIsRecoveredFromAMemberThatLagsAndItsFormerMembersAreRefused() throws Exception {
         group.grant("known");
         try (LeaseClient stays = LeaseClient.open(group.uri())) {

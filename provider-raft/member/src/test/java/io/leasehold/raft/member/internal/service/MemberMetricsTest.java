@@ -151,6 +151,7 @@ class MemberMetricsTest {
 
     @Test
     @Tag("servers")
+    @Tag("slow")
     void prometheusReadsTheMembersAndKnowsWhatTheAlertsName() throws Exception {
         String page = page();
         assertThat(promtool(page, "check", "metrics")).isEmpty();
