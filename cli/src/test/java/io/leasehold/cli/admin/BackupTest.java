@@ -230,6 +230,7 @@ class BackupTest {
 
     @Test
     @Tag("integration")
+    @Tag("slow")
     void moreKeysThanAPageKeepTheirOrderAndTheirColumns() throws Exception {
         String many = uri("old") + "?durability=restart";
         try (LeaseClient client = LeaseClient.open(many)) {

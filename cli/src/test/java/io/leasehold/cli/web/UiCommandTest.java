@@ -211,6 +211,7 @@ class UiCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void aLeaseThatIsHandedOverReachesTheNamedHolderAndNotTheFirstInTheQueue() throws Exception {
         Lease lease = ann.acquire(spec("handed"), PATIENCE);
         try (LeaseClient first =
