@@ -77,11 +77,11 @@ step_provider() {
   return "$status"
 }
 
-# Those of the providers and of the simulation run in their steps.
+# Those of the providers, the simulation and the documents run in their steps.
 # One module at a time: these classes start fleets of busy JVMs, and four fleets on two processors miss their limits in real time.
 step_slow() {
   maven_options+=(-T1)
-  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest,!MoveSimulationTest,!ClientSchedulesTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]//-//}")" -Dgroups=slow -DexcludedGroups=upgrade "$side_by_side"
+  maven_test "-Dtest=**/*Test,!SimulationTest,!RecipeSimulationTest,!MoveSimulationTest,!ClientSchedulesTest$(printf ',!io/leasehold/%s/**/*' "${providers[@]//-//}")" -Dgroups=slow -DexcludedGroups=upgrade,documents "$side_by_side"
 }
 
 step_simulation() {
@@ -140,6 +140,7 @@ step_documents() {
   maven -B -q -ntp -Dquick package # the commands run without a network, so they cannot fetch what the examples need
   build/shown
   build/site --check
+  maven_test -pl tests/repository -am '-Dtest=*DrillsTest' -Dgroups=documents
 }
 
 fetch_java_servers() {

@@ -92,6 +92,22 @@ class ManualTest {
         assertThat(pages()).allMatch(page -> isListedIn(DOCS, page) || isListedIn(DOCS.resolve("internals"), page));
     }
 
+    /** docs/testing.md names the tests that run real processes for the first three of the others. */
+    @Test
+    void eachHowToHasADrill() throws IOException {
+        List<String> others =
+                List.of("deploy-a-spring-application", "embedded-databases", "use-the-watchdog", "test-your-code");
+        try (Stream<Path> tests = Files.list(Path.of("src/test/java/io/leasehold/repository"))) {
+            String drills = tests.filter(test -> test.toString().endsWith("DrillsTest.java"))
+                    .map(ManualTest::textOf)
+                    .collect(Collectors.joining());
+            assertThat(pages().filter(page -> page.startsWith(DOCS.resolve("how-to"))))
+                    .map(page -> page.getFileName().toString().replace(".md", ""))
+                    .filteredOn(page -> !drills.contains('"' + page + '"'))
+                    .containsExactlyInAnyOrderElementsOf(others);
+        }
+    }
+
     private static boolean isListedIn(Path part, Path page) {
         return textOf(part.resolve("README.md")).contains("](" + part.relativize(page) + ")");
     }

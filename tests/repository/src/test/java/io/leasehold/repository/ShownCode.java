@@ -166,7 +166,7 @@ record ShownCode(String above, String mainClass, String source, Optional<String>
         return directory + File.pathSeparator + NamedDependencies.classPathOf(above);
     }
 
-    private static final class Source extends SimpleJavaFileObject {
+    static final class Source extends SimpleJavaFileObject {
         private final String text;
 
         Source(String className, String text) {

@@ -40,7 +40,7 @@ class QuartzTest {
 
     static class ReportJob implements Job {
         @Override
-        @Leased(value = "report/#{#context.scheduledFireTime.time}", atLeastFor = "1m")
+        @Leased(value = "report/#{#context.scheduledFireTime.time}", atLeastFor = "1m", shortLived = true)
         public void execute(JobExecutionContext context) {
             FIRINGS.add(context.getScheduledFireTime());
         }

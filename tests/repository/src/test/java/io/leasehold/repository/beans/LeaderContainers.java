@@ -16,7 +16,6 @@ class LeaderContainers {
         DefaultJmsListenerContainerFactory factory = new DefaultJmsListenerContainerFactory();
         configurer.configure(factory, ConnectionFactoryUnwrapper.unwrapCaching(connections));
         factory.setAutoStartup(false);
-        factory.setCacheLevelName("CACHE_SESSION"); // a cached consumer would keep its prefetched messages
         return factory;
     }
 }

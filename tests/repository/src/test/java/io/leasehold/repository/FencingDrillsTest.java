@@ -1,0 +1,144 @@
+package io.leasehold.repository;
+
+import io.leasehold.fencing.FencingGate;
+import io.leasehold.manifest.ManifestStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.JdbcTemplateAutoConfiguration;
+import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** Drills the how-tos on gates that need no server. Each write adds one to the stored data. */
+class FencingDrillsTest {
+
+    /** Calls the method {@code write(Lease)} for each order. The drill holds it up between the grant and the write. */
+    static final String UNDER_A_LEASE = """
+            public void serve(long order) throws Exception {
+                try (Lease lease = leases.acquire("orders", Duration.ofSeconds(5))) {
+                    work.perform(order, () -> write(lease));
+                }
+            }
+            """;
+
+    @TempDir
+    Path directory;
+
+    /** The column {@code writes} counts the updates that were committed. */
+    private static DriverManagerDataSource orders() {
+        var database = new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1", "sa", "");
+        new JdbcTemplate(database).execute("""
+                CREATE TABLE orders (id INT PRIMARY KEY, state VARCHAR(20), writes INT);
+                INSERT INTO orders SELECT x, 'paid', 0 FROM SYSTEM_RANGE(1, 100)""");
+        return database;
+    }
+
+    private static PageCode countingUpdates(String block) {
+        return PageCode.of("fence-writes", block)
+                .replacing("state = 'shipped'", "$0, writes = writes + 1")
+                .with("""
+                import javax.sql.DataSource;
+                import org.springframework.jdbc.core.JdbcTemplate;
+                public Object read() { return new JdbcTemplate(given(DataSource.class)).queryForObject("SELECT SUM(writes) FROM orders", Long.class); }
+                """);
+    }
+
+    @Test
+    void theSqlGate() throws Exception {
+        PageCode code =
+                countingUpdates("JdbcFencingGate.on").with(UNDER_A_LEASE).with("""
+                import java.sql.*;
+                public void start() throws Exception {
+                    try (Connection database = given(DataSource.class).getConnection()) { JdbcFencingGate.createTable(database); }
+                }
+                void write(Lease lease) throws Exception {
+                    try (Connection database = given(DataSource.class).getConnection()) { ship(database, 7, lease.fence()); }
+                }
+                """);
+        new Drill(code, directory, orders()).runFencedWrites();
+    }
+
+    @Test
+    void fencedTransactions() throws Exception {
+        PageCode code = countingUpdates("class Shipping")
+                .replacing("return sql", "work.beginIgnoringInterrupt(); $0")
+                .with("""
+                public void start() { startSpring(); }
+                public void serve(long order) { bean(Shipping.class).ship(order); work.finish(order); }
+                """);
+        DriverManagerDataSource database = orders();
+        var properties = Map.of("leasehold.fenced-transactions", "true", "spring.datasource.url", database.getUrl());
+        new Drill(code, directory, database, properties, bootsSql()).runFencedWrites();
+    }
+
+    static AutoConfigurations bootsSql() {
+        return AutoConfigurations.of(
+                DataSourceAutoConfiguration.class,
+                DataSourceTransactionManagerAutoConfiguration.class,
+                JdbcTemplateAutoConfiguration.class,
+                TransactionAutoConfiguration.class);
+    }
+
+    @Test
+    void theFileGate() throws Exception {
+        Files.createFile(directory.resolve("orders.csv"));
+        PageCode code = PageCode.of("fence-writes", "FencingGate.file")
+                .with(UNDER_A_LEASE)
+                .with("""
+                void write(Lease lease) throws Exception { save("x".repeat(read() + 1), lease.fence()); }
+                public Integer read() throws Exception { return Files.readString(directory.resolve("orders.csv")).length(); }
+                """);
+        new Drill(code, directory).runFencedWrites();
+    }
+
+    @Test
+    void aSingleWriter() throws Exception {
+        Files.createFile(directory.resolve("orders"));
+        PageCode code = PageCode.of("single-writer", "openOrders")
+                .replacing("fence -> (.*)\\);", "fence -> { work.beginIgnoringInterrupt(); return $1; });")
+                .replacing("writeString\\(file, order", "$0, StandardOpenOption.APPEND")
+                .with("""
+                final FencingGate gate = given(FencingGate.class);
+                final SingleWriter writer = closedAtShutdown(openOrders(gate));
+                final Semaphore oneAtATime = new Semaphore(1);
+                public void serve(long order) throws Exception {
+                    if (!oneAtATime.tryAcquire()) {
+                        throw new LeaseUnavailableException("this instance is busy");
+                    }
+                    try {
+                        store(writer, gate, directory.resolve("orders"), "x");
+                        work.finish(order);
+                    } finally {
+                        oneAtATime.release();
+                    }
+                }
+                public Object read() throws Exception { return Files.size(directory.resolve("orders")); }
+                """);
+        new Drill(code, directory, FencingGate.inMemory()).runFencedWrites();
+    }
+
+    @Test
+    void aManifest() throws Exception {
+        PageCode code = PageCode.of("keep-data-in-a-bucket", "void publish").with("""
+                import static java.nio.charset.StandardCharsets.UTF_8;
+                import io.leasehold.manifest.*;
+                final FencedManifest manifest = FencedManifest.of(given(ManifestStore.class));
+                public void serve(long order) throws Exception {
+                    try (Lease lease = leases.acquire("orders", Duration.ofSeconds(5))) {
+                        publish(manifest, lease.fence(), List.of("segment-" + lease.token()));
+                        work.finish(order);
+                    }
+                }
+                void upload(String segment) { work.begin(); }
+                public Object read() throws Exception { return new String(manifest.read().content(), UTF_8).lines().count(); }
+                """);
+        new Drill(code, directory, ManifestStore.inMemory()).runFencedWrites();
+    }
+}
