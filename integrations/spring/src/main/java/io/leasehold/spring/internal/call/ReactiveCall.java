@@ -11,6 +11,7 @@ import io.leasehold.spring.internal.scope.LeaseScope.Own;
 import io.leasehold.spring.internal.scope.TriggeredRun;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -234,15 +235,21 @@ final class ReactiveCall {
                             refusal -> Mono.fromRunnable(() -> onRefusal.accept(refusal)))
                     .flatMapMany(holding -> {
                         Flux<Object> work = proceed(new Own(holding.lease(), Optional.of(holding)));
-                        return method.mayBeInterrupted() ? work.takeUntilOther(loss(holding.lease())) : work;
+                        return method.mayBeInterrupted() ? untilLoss(work, holding.lease()) : work;
                     });
         }
 
-        private Mono<Object> loss(Lease lease) {
-            return Mono.fromCompletionStage(lease.ended().toCompletableFuture().copy())
-                    .flatMap(reason -> reason == LossReason.RESIGNED
-                            ? Mono.never()
-                            : Mono.error(LeasedInterceptor.explained(lease, reason)));
+        /** The loss is a value and no error, because takeUntilOther passes an error on without cancelling the work. */
+        private Flux<Object> untilLoss(Flux<Object> work, Lease lease) {
+            AtomicReference<@Nullable LossReason> lost = new AtomicReference<>();
+            CompletableFuture<LossReason> ended = lease.ended().toCompletableFuture();
+            Mono<LossReason> loss = Mono.fromCompletionStage(ended.copy())
+                    .filter(reason -> reason != LossReason.RESIGNED)
+                    .switchIfEmpty(Mono.never())
+                    .doOnNext(lost::set);
+            Mono<Object> failure = Mono.defer(() -> Mono.justOrEmpty(lost.get()))
+                    .flatMap(reason -> Mono.error(LeasedInterceptor.explained(lease, reason)));
+            return work.takeUntilOther(loss).concatWith(failure);
         }
 
         private Mono<Void> end() {
