@@ -30,11 +30,14 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
  * {@link io.leasehold.StaleTokenException}. A thread without a lease does not touch the gate. It needs {@code leasehold-provider-mongodb}.
  *
  * <pre>{@code
- * @Bean
- * FencedMongoTransactions transactionManager(MongoDatabaseFactory factory) {
+ * @Bean(defaultCandidate = false)
+ * FencedMongoTransactions mongoTransactions(MongoDatabaseFactory factory) {
  *     return new FencedMongoTransactions(factory);
  * }
  * }</pre>
+ *
+ * <p>Declare it in a class with {@code @EnableTransactionManagement}, and use it with {@code @Transactional("mongoTransactions")}. As a default candidate,
+ * it would replace Spring Boot's manager for JDBC or JPA, and SQL transactions would no longer roll back.
  *
  * <p>Take the lease before the transaction begins. Otherwise the transaction may miss what the last holder wrote, and fails with
  * {@link IllegalStateException}. Read-only transactions are fenced too, because MongoDB lets them write. Writes outside a transaction are not fenced.
