@@ -153,17 +153,22 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
         return new WaitPlan(poll, follows ? List.of(record.key()) : List.of(), follows);
     }
 
-    /** How long it will take until a caller has missed enough turns for a place in a full queue. Zero if the queue has room. */
+    /**
+     * Half of the time until a caller has missed enough turns for a place in a full queue, because one waiter fewer halves their number. Zero if the queue
+     * has room.
+     */
     private static Duration behindCrowd(LeaseRecord record, TurnStatistics turns) {
         long needed = LeaseRules.missedTurnsForPlace(record);
         if (needed == 0) {
             return Duration.ZERO;
         }
         Duration expected = turns.missedTurns() < TURNS_TO_MEASURE
-                ? turns.lastWait().dividedBy(2)
+                ? turns.lastWait().dividedBy(4)
                 : Durations.max(
-                        turns.averageTurn().multipliedBy(needed - turns.missedTurns()),
-                        turns.waited().dividedBy(2));
+                        turns.averageTurn()
+                                .multipliedBy(needed - turns.missedTurns())
+                                .dividedBy(2),
+                        turns.waited().dividedBy(3));
         // a few large waiters fill a queue too, and are gone soon
         Duration known = Durations.max(turns.waited(), turns.lastWait());
         return Durations.min(Durations.min(expected, known), LONGEST_POLL_OF_CROWD);

@@ -30,18 +30,19 @@ class SimulationTest {
 
     /** Seeds that catch a mutant, and are tried first. The test prints the seed that it has found. */
     private static final Map<Mutant, Integer> LIKELY_SEEDS = Map.ofEntries(
-            Map.entry(Mutant.NOBODY_WAITS_OUT_A_DEAD_HOLDER, 8),
+            Map.entry(Mutant.NOBODY_WAITS_OUT_A_DEAD_HOLDER, 9),
             Map.entry(Mutant.LOST_LEASE_FREED_AT_ONCE, 15),
-            Map.entry(Mutant.SUCCESSOR_IGNORED, 36),
+            Map.entry(Mutant.SUCCESSOR_IGNORED, 21),
+            Map.entry(Mutant.FAILOVER_IGNORED, 17),
             Map.entry(Mutant.FIRST_GRANT_COMPARES_NO_CLEANUP, 65),
             Map.entry(Mutant.SESSION_CHECKS_NO_RECORD, 6),
             Map.entry(Mutant.LIMIT_FREES_NO_KEY, 39),
-            Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 5),
+            Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 1),
             Map.entry(Mutant.SUSPEND_NOT_NOTICED, 128),
-            Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 1239),
+            Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 411),
             Map.entry(Mutant.CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL, 3),
             Map.entry(Mutant.CONTENDER_BLIND_TO_HEARTBEATS, 2),
-            Map.entry(Mutant.CONTENDER_NEVER_TAKES_OVER, 3),
+            Map.entry(Mutant.CONTENDER_NEVER_TAKES_OVER, 4),
             Map.entry(Mutant.FIRST_GRANT_IGNORES_THE_COUNT_OF_WRITES, 3),
             Map.entry(Mutant.SESSION_ALTHOUGH_REFUSED, 9),
             Map.entry(Mutant.SWEEP_RAISES_NO_FLOOR, 8),
@@ -49,7 +50,7 @@ class SimulationTest {
             Map.entry(Mutant.SWEEP_DELETES_A_RAISED_TERM, 8),
             Map.entry(Mutant.FORGOTTEN_WITH_ITS_RAISED_TERM, 8),
             Map.entry(Mutant.FORGOTTEN_BY_THE_WALL_CLOCK, 9),
-            Map.entry(Mutant.DEAD_WAITERS_KEEP_A_RECORD, 50),
+            Map.entry(Mutant.DEAD_WAITERS_KEEP_A_RECORD, 38),
             Map.entry(Mutant.SESSION_DROPS_LIVING_LEASES, 11));
 
     /** The seeds that follow those of the longer test. */
@@ -65,6 +66,21 @@ class SimulationTest {
         if (SEEDS >= 200) {
             requireNotIdle(seeds.counts);
         }
+    }
+
+    /** The world of this seed has 31 clients and short turns, so the length of the queue keeps changing around its limit. */
+    @Test
+    @Tag("slow")
+    void r9_5_nobodySleepsThroughItsTurnsBehindAQueueThatIsJustFull() {
+        Scenario scenario = World.of(910_525, List.of(Builds.TODAY)).scenario;
+        scenario.otherLeases = 0;
+        World world = World.of(scenario);
+        world.play(() -> {
+            world.startApplications();
+            world.time.pass(150);
+        });
+        assertThat(scenario.clients).isEqualTo(31);
+        assertThat(world.failures).isEmpty();
     }
 
     private static Seeds play(long first, long count) throws IOException {
