@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +28,9 @@ final class ConnectionStack<C> implements Links<C> {
 
     /** A ping gets this part of its request's time, which leaves the rest for a login. */
     private static final int PART_FOR_PING = 3;
+
+    /** One fewer than {@link LoginLimiter} allows. If all spare connections have gone silent, the calls then do not all wait for pings. */
+    private static final int MAX_PINGS = LoginLimiter.MAX_LOGINS - 1;
 
     private final ConnectionDriver<C> driver;
     private final int maxConnections;
@@ -47,7 +51,11 @@ final class ConnectionStack<C> implements Links<C> {
     /** When any connection last showed life. */
     private long lastAliveNanos;
 
-    /** Filled outside the runner's monitor. */
+    /** After a failed login the server may be full, so spare connections are closed early until then. */
+    private long scarceUntilNanos;
+
+    // a ping changes these two outside the runner's monitor
+    private final AtomicInteger pings = new AtomicInteger();
     private final Queue<Link<C>> missedPing = new ConcurrentLinkedQueue<>();
 
     private boolean isShutDown;
@@ -63,6 +71,7 @@ final class ConnectionStack<C> implements Links<C> {
         this.clock = clock;
         this.doubtNanos = clock.nanoTime() - 1;
         this.lastAliveNanos = doubtNanos;
+        this.scarceUntilNanos = doubtNanos;
     }
 
     static <C> Links<C> own(ConnectionDriver<C> driver, int maxConnections, LeaseClock clock) {
@@ -97,11 +106,13 @@ final class ConnectionStack<C> implements Links<C> {
     @Override
     public @Nullable Opening<C> beginOpening(Kind kind) {
         Link<C> newest = idle.peekFirst();
-        if (newest != null && kind != Kind.SECOND_TRY && newest.wasAliveAfter(doubtNanos)) {
+        boolean mayPing = pings.get() < MAX_PINGS;
+        if (newest != null && kind != Kind.SECOND_TRY && newest.wasAliveAfter(doubtNanos) && mayPing) {
+            pings.incrementAndGet();
             idle.removeFirst();
             return time -> pingOrReplace(newest, time.dividedBy(PART_FOR_PING));
         }
-        if (newest != null && (connections == maxConnections || isBorrowed())) {
+        if (newest != null && (connections == maxConnections || isBorrowed() || !mayPing)) {
             Link<C> oldest = idle.removeLast();
             return time -> replace(oldest);
         }
@@ -126,6 +137,8 @@ final class ConnectionStack<C> implements Links<C> {
         } catch (Exception e) {
             LOG.debug("an idle connection has missed its ping", e);
             return false;
+        } finally {
+            pings.decrementAndGet();
         }
     }
 
@@ -144,6 +157,7 @@ final class ConnectionStack<C> implements Links<C> {
             doubt(dead, dead.aliveNanos); // those that were idle for even longer are not worth a ping each
         }
         if (connection == null) {
+            scarceUntilNanos = clock.nanoTime() + MAX_IDLE_OF_SPARES.toNanos();
             connections--;
         } else {
             lastAliveNanos = clock.nanoTime();
@@ -200,7 +214,8 @@ final class ConnectionStack<C> implements Links<C> {
         } else if (keepsOneOfPool != null) {
             return idle.size() > 1 || !oldest.wasAliveAfter(doubtNanos) || !keepsOneOfPool.getAsBoolean();
         }
-        return idle.size() > 1 && (!oldest.wasAliveAfter(doubtNanos) || isIdleFor(oldest, MAX_IDLE_OF_SPARES));
+        Duration maxIdle = clock.nanoTime() - scarceUntilNanos < 0 ? RequestRunner.MAX_IDLE : MAX_IDLE_OF_SPARES;
+        return idle.size() > 1 && (!oldest.wasAliveAfter(doubtNanos) || isIdleFor(oldest, maxIdle));
     }
 
     @Override

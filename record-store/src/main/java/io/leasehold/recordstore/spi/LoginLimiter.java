@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoginLimiter {
 
-    private static final int MAX_LOGINS = 4;
+    static final int MAX_LOGINS = 4;
 
     /** A slow login keeps its permit for this much longer. After a stall, the open connections work off the backlog meanwhile. */
     private static final Duration PAUSE_AFTER_SLOW_LOGIN = Duration.ofSeconds(1);

@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *       of the bound is theirs alone, and half of that is kept for second tries. If the application's pool has no connection for a second try, the
  *       first try gives up its own after five eighths of its timeout.
  *   <li><b>Calls open at most four connections at a time.</b> A login that took half a second delays the next one by a second. A login that hangs for
- *       ten seconds no longer counts among the four.
+ *       ten seconds no longer counts among the four. Pings of idle connections count too, but leave one of the four to a login.
  *   <li><b>At most one hop.</b> A request runs on one thread of this class, so that its caller can leave at the timeout or at an interrupt. While the
  *       server answers quickly, {@link #send} uses its caller's thread instead, if the driver {@linkplain ConnectionDriver#canDisconnect can disconnect}.
  * </ol>

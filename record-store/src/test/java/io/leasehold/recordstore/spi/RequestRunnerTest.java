@@ -27,6 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,8 @@ class RequestRunnerTest {
     private final AtomicBoolean keepsOne = new AtomicBoolean();
     private final Semaphore logins = new Semaphore(1_000);
     private volatile boolean answersPings = true;
+    private volatile CompletableFuture<Void> pingsEnd = CompletableFuture.completedFuture(null);
+    private volatile boolean isServerFull;
     private RequestRunner<Integer> runner;
 
     /** The machine's clock, and what a test has skipped. */
@@ -86,6 +89,9 @@ class RequestRunnerTest {
     private class Connections implements ConnectionDriver<Integer> {
         @Override
         public Integer open() throws Exception {
+            if (isServerFull) {
+                throw new IOException("too many connections");
+            }
             loginsBegun.incrementAndGet();
             logins.acquire();
             return next();
@@ -104,12 +110,13 @@ class RequestRunnerTest {
 
         @Override
         public boolean survives(Integer connection, Exception failure) {
-            return failure instanceof ArithmeticException;
+            return failure instanceof ArithmeticException || isServerFull;
         }
 
         @Override
         public boolean ping(Integer connection, Duration timeout) {
             pinged.add(connection);
+            pingsEnd.join();
             return answersPings;
         }
     }
@@ -531,6 +538,38 @@ class RequestRunnerTest {
         answersPings = false;
         assertThat(runner.<Integer>send(LONG, (living, time) -> heartbeat("key")))
                 .isEqualTo(4);
+    }
+
+    @Test
+    void aBurstDoesNotWaitForThePingsOfSilentConnections() throws Exception {
+        overConnections(16);
+        burst(8);
+        skip(Duration.ofSeconds(20));
+        pingsEnd = new CompletableFuture<>();
+        try {
+            List<RequestRunner<Integer>.Call<Integer>> calls = Stream.generate(
+                            () -> runner.start(Duration.ofSeconds(5), (number, timeout) -> number))
+                    .limit(4)
+                    .toList();
+            for (RequestRunner<Integer>.Call<Integer> call : calls) {
+                assertThat(call.await()).isEqualTo(9);
+            }
+        } finally {
+            pingsEnd.complete(null);
+        }
+    }
+
+    @Test
+    void aFullServerGetsItsSpareConnectionsBackEarly() throws Exception {
+        overConnections(8);
+        burst(2);
+        isServerFull = true;
+        assertThatThrownBy(() -> runner.send(LONG, (first, time) -> runner.send(LONG, (second, left) -> call())))
+                .hasMessageContaining("too many connections");
+        assertThat(open).hasSize(2);
+        skip(RequestRunner.MAX_IDLE);
+        int kept = call();
+        await().until(() -> open.equals(Set.of(kept)));
     }
 
     @Test
