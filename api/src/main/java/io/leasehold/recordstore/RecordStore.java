@@ -254,7 +254,7 @@ public interface RecordStore extends AutoCloseable {
     /**
      * Names the place where this store is told that the turn of one of its waiters has come. Other stores put it into
      * {@link LeaseRecord#mailbox()}, and the write of such a record also tells the mailbox. A store that cannot tell a single client
-     * keeps the default, and its waiters watch the record.
+     * can keep the default, and its waiters watch the record.
      *
      * @return a short text; empty if there is no mailbox
      */
