@@ -79,7 +79,6 @@
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-jdbc</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>

@@ -207,13 +207,18 @@ final class BareDrivers {
         }
     }
 
-    /** Opens a pool with as many connections as Leasehold uses, and creates a table. */
-    static HikariDataSource sqlPool(String uri, String table) throws SQLException {
+    /** Opens a pool with as many connections as Leasehold uses. */
+    static HikariDataSource sqlPool(String uri) {
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(uri);
         config.setMaximumPoolSize(16);
         config.setMinimumIdle(1);
-        HikariDataSource pool = new HikariDataSource(config);
+        return new HikariDataSource(config);
+    }
+
+    /** Also creates a table, unless it exists. */
+    static HikariDataSource sqlPool(String uri, String table) throws SQLException {
+        HikariDataSource pool = sqlPool(uri);
         try (Connection connection = pool.getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute("create table if not exists " + table);

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -41,7 +41,9 @@ final class Benchmarks implements Callable<Integer> {
     private static final Path DOCS = Path.of("docs");
     private static final Path README = Path.of("README.md");
 
-    private static final int SECONDS_OF_FREE_KEYS = 75;
+    private static final int SECONDS_OF_FREE_KEYS = 150;
+
+    private static final String IN_THIS_JVM = "--in-this-jvm";
 
     private static final List<String> BEHIND_PROXY =
             List.of("redis", "redis-fsync", "postgresql", "mariadb", "mongodb", "etcd", "zookeeper");
@@ -51,7 +53,7 @@ final class Benchmarks implements Callable<Integer> {
     @Option(
             names = "--provider",
             paramLabel = "NAME",
-            description = "Run only this suite; repeatable, and they run in that order.")
+            description = "Run only this suite; repeatable. They run in that order, but those of one store together.")
     private List<String> providers = new ArrayList<>();
 
     @Option(
@@ -81,6 +83,9 @@ final class Benchmarks implements Callable<Integer> {
                     + " DIRECTORY/performance instead of benchmarks/results.")
     private Path docs = DOCS;
 
+    @Option(names = IN_THIS_JVM, hidden = true, split = ",")
+    private List<String> inThisJvm = new ArrayList<>();
+
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
@@ -97,7 +102,10 @@ final class Benchmarks implements Callable<Integer> {
         }
         Path written = quick ? Path.of("benchmarks", "target", "quick-docs") : docs;
         Path results = resultsOf(written);
-        List<String> failed = reportOnly ? List.of() : runAll(chosenSuites(), written, results);
+        if (!inThisJvm.isEmpty()) {
+            return runHere(named(inThisJvm), written, results) ? 0 : 1;
+        }
+        List<String> failed = reportOnly ? List.of() : runAll(chosenSuites(), results);
         Report report = Report.of(written, results);
         report.write();
         if (results.equals(resultsOf(DOCS))) {
@@ -116,24 +124,28 @@ final class Benchmarks implements Callable<Integer> {
     }
 
     private List<Suite> chosenSuites() {
+        if (providers.isEmpty()) {
+            return isLong ? Suites.ALL : Suites.PLAIN;
+        }
+        return named(providers);
+    }
+
+    private List<Suite> named(List<String> chosen) {
         List<String> names = Suites.ALL.stream().map(Suite::name).toList();
-        for (String provider : providers) {
+        for (String provider : chosen) {
             if (!names.contains(provider)) {
                 throw new ParameterException(
                         spec.commandLine(), "no suite '" + provider + "'; there are " + String.join(", ", names));
             }
         }
-        if (providers.isEmpty()) {
-            return isLong ? Suites.ALL : Suites.PLAIN;
-        }
-        return providers.stream()
+        return chosen.stream()
                 .distinct()
                 .map(name -> Suites.ALL.get(names.indexOf(name)))
                 .toList();
     }
 
-    /** Returns the names of the suites that failed. The others run all the same, and the page is written after each one. */
-    private List<String> runAll(List<Suite> suites, Path docs, Path results) throws IOException {
+    /** Gives each store a JVM that has compiled nothing for other stores. Returns the suites of each JVM that failed; the others run all the same. */
+    private List<String> runAll(List<Suite> suites, Path results) throws IOException, InterruptedException {
         int seconds = suites.stream()
                 .mapToInt(suite -> freeKeysOnly ? Math.min(suite.seconds(), SECONDS_OF_FREE_KEYS) : suite.seconds())
                 .sum();
@@ -141,42 +153,60 @@ final class Benchmarks implements Callable<Integer> {
                 "%s: about %d minutes on an idle machine of two processors%n",
                 suites.stream().map(Suite::name).collect(Collectors.joining(", ")),
                 (seconds * (isLong ? 3 : 1) / (quick ? 4 : 1) + 59) / 60);
-        Map<String, String> setting = new TreeMap<>(Run.machine());
-        List<String> arguments = spec.commandLine().getParseResult().originalArgs();
-        setting.put("command", ("./benchmark " + String.join(" ", arguments)).strip());
-        boolean replacesAll = providers.isEmpty() && !freeKeysOnly;
-        if (replacesAll) {
+        if (replacesAll()) {
             for (Suite suite : Suites.ALL) { // the page shows one run
                 Files.deleteIfExists(results.resolve(suite.name() + ".json"));
             }
         }
         List<String> failed = new ArrayList<>();
+        for (List<String> ofStore :
+                Suites.byStore(suites.stream().map(Suite::name).toList())) {
+            List<String> arguments =
+                    new ArrayList<>(spec.commandLine().getParseResult().originalArgs());
+            arguments.add(0, IN_THIS_JVM + "=" + String.join(",", ofStore));
+            if (ChildJvm.runSuites(arguments) != 0) {
+                failed.add(String.join(" or ", ofStore));
+            }
+        }
+        return failed;
+    }
+
+    private boolean replacesAll() {
+        return providers.isEmpty() && !freeKeysOnly;
+    }
+
+    /** Runs the suites of one store, which share their warm-up. Writes the results and the page after each one, and returns whether none failed. */
+    private boolean runHere(List<Suite> suites, Path docs, Path results) throws IOException {
+        String command = spec.commandLine().getParseResult().originalArgs().stream()
+                .filter(argument -> !argument.startsWith(IN_THIS_JVM))
+                .collect(Collectors.joining(" ", "./benchmark ", ""));
+        Map<String, String> warmUps = new ConcurrentHashMap<>();
+        boolean hasFailed = false;
         for (Suite suite : suites) {
             long start = System.nanoTime();
             Duration limit = Duration.ofSeconds(suite.seconds() * (isLong ? 10L : 3L));
-            SuiteRun run = new SuiteRun(suite.name(), quick, isLong, limit);
+            SuiteRun run = new SuiteRun(suite.name(), quick, isLong, limit, warmUps);
             run.freeKeysOnly(freeKeysOnly);
-            run.describe(setting);
+            run.describe(Run.machine());
+            run.describe(Map.of("command", command.strip()));
             System.out.println(suite.name());
             try {
                 suite.body().run(run);
             } catch (Exception | AssertionError e) {
                 run.failed("the suite", e);
             }
-            if (run.hasFailed()) {
-                failed.add(suite.name());
-            }
+            hasFailed |= run.hasFailed();
             Run result = run.result();
             if (!result.figures().isEmpty()
-                    || replacesAll) { // a suite alone that cannot start keeps its earlier figures
+                    || replacesAll()) { // a suite alone that cannot start keeps its earlier figures
                 Path earlier = results.resolve(suite.name() + ".json");
                 (freeKeysOnly && Files.exists(earlier) ? result.completedBy(Run.read(earlier)) : result).write(results);
                 Report.of(docs, results).write();
             }
-            System.out.println(Report.table(result));
+            System.out.println(Report.table(result) + Report.warmUps(result));
             System.out.printf("%s took %d s%n", suite.name(), (System.nanoTime() - start) / 1_000_000_000);
         }
-        return failed;
+        return !hasFailed;
     }
 
     /** Leasehold's server that the subcommands measure. */
@@ -322,7 +352,7 @@ final class Benchmarks implements Callable<Integer> {
         try (Server old = Objects.requireNonNull(Suites.SERVERS.get("redis")).call();
                 Server next =
                         Objects.requireNonNull(Suites.SERVERS.get("postgresql")).call()) {
-            String anotherTable = next.uri() + (next.uri().contains("?") ? "&" : "?") + "table=not_moved";
+            String anotherTable = Contender.withParameter(next.uri(), "table=not_moved");
             MoveBenchmarks.print(
                     old.uri(), next.uri(), anotherTable, spec.commandLine().getOut());
         }
@@ -360,7 +390,7 @@ final class Benchmarks implements Callable<Integer> {
         }
         SuiteRun run = new SuiteRun(name, quick, false, Duration.ofHours(1));
         Suites.busyKeys(run, name, new BusyKeys(roundTrip, hold, skew));
-        spec.commandLine().getOut().println(Report.table(run.result()));
+        spec.commandLine().getOut().println(Report.table(run.result()) + Report.warmUps(run.result()));
         return run.hasFailed() ? 1 : 0;
     }
 
@@ -376,26 +406,6 @@ final class Benchmarks implements Callable<Integer> {
     }
 
     // What the JVMs run that the benchmarks start.
-
-    @Command(name = "locks", hidden = true)
-    void locks(
-            @Option(names = "--long", arity = "1") boolean withBaselines,
-            @Option(names = "--free-keys", arity = "1") boolean isOfFreeKeysOnly,
-            @Option(names = "--limit", defaultValue = "PT1H") Duration limit,
-            @Parameters(index = "0") String suite,
-            @Parameters(index = "1") boolean isQuick,
-            @Parameters(index = "2") String uri,
-            @Parameters(index = "3") String directory)
-            throws Exception {
-        SuiteRun run = new SuiteRun(suite, isQuick, withBaselines, limit);
-        run.freeKeysOnly(isOfFreeKeysOnly);
-        run.afterEachWorkload(result -> ChildJvm.save(result, directory));
-        LockBenchmarks.all(run, withBaselines ? Contender.all(uri) : Contender.libraries(uri));
-        if (!isOfFreeKeysOnly) {
-            RecipeBenchmarks.all(run, uri);
-        }
-        Runtime.getRuntime().halt(0); // the threads of a rival may still run
-    }
 
     @Command(name = "keep", hidden = true)
     void keep(String suite, String name, String uri, int keys, Duration ttl, String servers, String directory)

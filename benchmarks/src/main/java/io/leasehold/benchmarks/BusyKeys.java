@@ -1,6 +1,7 @@
 package io.leasehold.benchmarks;
 
 import io.leasehold.Durations;
+import io.leasehold.benchmarks.Sampler.WarmUp;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.FaultProxy.Direction;
 import java.time.Duration;
@@ -34,13 +35,18 @@ record BusyKeys(Duration roundTrip, Duration hold, double skew) {
                 "holds of " + Durations.text(hold) + ", skew " + skew));
         try (FaultProxy proxy = FaultProxy.to(server.address())) {
             String uri = server.uriAt(proxy.address());
-            List<Contender> libraries = Contender.libraries(uri);
+            Lineup lineup = new Lineup(Contender.libraries(uri));
+            List<Contender> libraries = lineup.freeKeys();
             LockBenchmarks locks = new LockBenchmarks(run.sampler());
-            // beside the delay, the processor time of one thread hardly counts
-            Duration limit = run.isOfFreeKeysOnly() ? LockBenchmarks.SHORT_COMPILING : LockBenchmarks.LONG_COMPILING;
-            run.measure("warm-up on one thread, without the delay", () -> locks.warmUp(libraries, limit));
+            WaiterBenchmarks waiters = new WaiterBenchmarks(run.sampler());
+            WebService service = new WebService(run.sampler(), hold, skew);
+            LockBenchmarks.warmUpFreeKeys(run, libraries);
             if (!run.isOfFreeKeysOnly()) {
-                run.measure("warm-up with bursts of threads", () -> locks.warmUpWithBursts(libraries));
+                WaiterBenchmarks.warmUp(run, lineup.waitingThreads());
+                run.warmUp(
+                        "the web service",
+                        () -> service.warmUp(
+                                lineup.webService(), run.warmUpLimits().webService()));
             }
             Duration oneWay = roundTrip.dividedBy(2);
             proxy.delay(Direction.TO_SERVER, oneWay, oneWay);
@@ -52,12 +58,11 @@ record BusyKeys(Duration roundTrip, Duration hold, double skew) {
             if (run.isOfFreeKeysOnly()) {
                 return;
             }
-            run.measure(
-                    Workload.WEB_SERVICE.title,
-                    () -> new WebService(run.sampler(), hold, skew).measure(libraries, ROUNDS));
+            run.measure(Workload.WEB_SERVICE.title, () -> service.measure(lineup.webService(), ROUNDS));
+            run.measure(Workload.BUSY_KEY.title, () -> waiters.busyKey(lineup.waitingThreads()));
             run.measure(
                     Workload.WAITERS.title,
-                    () -> new WaiterBenchmarks(run.sampler()).crowd(libraries, Duration.ofMinutes(1)));
+                    () -> waiters.crowd(lineup.waitingThreads(), WarmUp.NONE, ROUNDS, Duration.ofMinutes(1)));
         }
     }
 }

@@ -3,7 +3,6 @@ package io.leasehold.benchmarks;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +16,9 @@ import java.util.stream.Stream;
 /** Starts other JVMs that run a subcommand of this program. On Linux they end when this JVM ends, even by {@code kill -9}. */
 final class ChildJvm {
 
+    private static final String HEAP = "-Xmx512m";
+    private static final String HEAP_OF_SUITES = "-Xmx1g";
+
     private static final Path SETPRIV = Path.of("/usr/bin/setpriv");
 
     private ChildJvm() {}
@@ -27,13 +29,21 @@ final class ChildJvm {
                 .start();
     }
 
-    /** Runs a subcommand and returns the figures that it writes. Its last argument is the directory for them. */
-    static List<Figure> figuresOf(String... arguments) throws IOException {
-        return runOf(arguments).figures();
+    /** Runs suites on this JVM's terminal, and returns the exit code. If this JVM is stopped, the child gets the time to remove its servers. */
+    static int runSuites(List<String> arguments) throws IOException, InterruptedException {
+        List<String> command = command(Benchmarks.class.getName(), arguments);
+        command.set(command.indexOf(HEAP), HEAP_OF_SUITES);
+        Process child =
+                new ProcessBuilder(endingWithThisJvm(command)).inheritIO().start();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            child.destroy();
+            child.onExit().join();
+        }));
+        return child.waitFor();
     }
 
-    /** As {@link #figuresOf}, with the notes of the child. */
-    static Run runOf(String... arguments) throws IOException {
+    /** Runs a subcommand and returns the figures that it writes. Its last argument is the directory for them. */
+    static List<Figure> figuresOf(String... arguments) throws IOException {
         Path directory = Server.newDirectory();
         String[] all = Arrays.copyOf(arguments, arguments.length + 1);
         all[arguments.length] = directory.toString();
@@ -44,11 +54,8 @@ final class ChildJvm {
             if (Files.notExists(figures)) {
                 throw new IllegalStateException("the process for " + String.join(" ", all) + " has failed");
             }
-            Run run = Run.read(figures);
-            if (child.onExit().join().exitValue() != 0) {
-                run.setting().put("failed", "the process of the workloads, with exit code " + child.exitValue());
-            }
-            return run;
+            child.onExit().join();
+            return Run.read(figures).figures();
         } finally {
             Server.delete(directory);
         }
@@ -56,17 +63,8 @@ final class ChildJvm {
 
     /** In the child: writes the figures and ends this JVM. The threads of a rival may still run. */
     static void finish(List<Figure> figures, String directory) throws IOException {
-        save(new Run("child", Map.of(), figures), directory);
+        new Run("child", Map.of(), figures).write(Path.of(directory));
         Runtime.getRuntime().halt(0);
-    }
-
-    /** In the child: writes what it has so far. */
-    static void save(Run run, String directory) {
-        try {
-            new Run("child", run.setting(), run.figures()).write(Path.of(directory));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /** The command line of a JVM that has the class path and the options {@code -XX} of this one. */
@@ -85,7 +83,7 @@ final class ChildJvm {
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(option -> option.startsWith("-XX:"))
                 .forEach(options::add);
-        options.addAll(List.of("-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"));
+        options.addAll(List.of(HEAP, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"));
         Stream.of("aws.accessKeyId", "aws.secretAccessKey")
                 .filter(name -> System.getProperty(name) != null)
                 .forEach(name -> options.add("-D" + name + "=" + System.getProperty(name)));

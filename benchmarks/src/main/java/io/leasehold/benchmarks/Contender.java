@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
@@ -7,11 +8,15 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.benchmarks.Figure.Role;
 import io.leasehold.benchmarks.LockClient.Held;
+import io.leasehold.jdbc.JdbcLeases;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProviderFactory;
+import java.io.Closeable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 record Contender(String name, Role role, String uri, boolean waits, Opener opener) {
 
+    private static final int LOCAL_TURNS = 16;
+    private static final String DRIVER_SETTING = "useServerPrepStmts";
+
     /** Opens a client of a library. The ttl says how long the server keeps a key of a client that has died. */
     interface Opener {
         LockClient open(Duration ttl) throws Exception;
@@ -30,31 +38,87 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
 
     /** Leasehold, on any server. */
     static Contender leasehold(String uri) {
-        return new Contender("leasehold", Role.OURS, uri, true, ttl -> {
-            LockClient client = lockClient(LeaseClient.open(uri), ttl);
-            ShortLivedClients shortLived = new ShortLivedClients(uri, ttl);
-            return new LockClient(
-                    client.library(), client.attempt(), Optional.of(shortLived::open), Optional.empty(), () -> {
-                        client.close();
-                        shortLived.close();
+        return new Contender(
+                "leasehold",
+                Role.OURS,
+                uri,
+                true,
+                ttl -> withShortLived(LeaseClient.open(uri), () -> provider(uri), ttl, () -> {}));
+    }
+
+    /** Leasehold in its fastest documented set-up. On SQL each set-up has its own table, so that it is not notified of the others' writes. */
+    static Contender leaseholdForSpeed(String server) {
+        return withDriverSetting(server, tuned -> {
+            String uri = scheme(tuned).equals("jdbc") ? withParameter(tuned, "table=leasehold_for_speed") : tuned;
+            return new Contender(
+                    "leasehold for speed: localTurns(" + LOCAL_TURNS + ")", Role.VARIANT, uri, true, ttl -> {
+                        LeaseClient client = LeaseClient.builder()
+                                .uri(uri)
+                                .localTurns(LOCAL_TURNS)
+                                .open();
+                        return withShortLived(client, () -> provider(uri), ttl, () -> {});
                     });
         });
     }
 
+    /** Leasehold with its defaults, on such a pool as the other libraries have. */
+    static Contender leaseholdOnDataSource(String uri) {
+        return new Contender("leasehold with a DataSource", Role.VARIANT, uri, true, ttl -> {
+            HikariDataSource pool = BareDrivers.sqlPool(uri);
+            JdbcLeases store = JdbcLeases.using(pool).table("leasehold_on_pool");
+            LeaseClient client = LeaseClient.builder().provider(store).open();
+            return withShortLived(client, () -> store.open(ProviderContext.system()), ttl, pool);
+        });
+    }
+
+    /** Whether the manual names a setting that makes this server's driver faster. */
+    static boolean hasDriverSetting(String uri) {
+        return uri.startsWith("jdbc:mariadb:") || uri.startsWith("jdbc:mysql:");
+    }
+
+    /** Gives a set-up that setting, if there is one, and adds it to the name. */
+    private static Contender withDriverSetting(String uri, Function<String, Contender> setUp) {
+        if (!hasDriverSetting(uri)) {
+            return setUp.apply(uri);
+        }
+        Contender tuned = setUp.apply(withParameter(uri, DRIVER_SETTING + "=true"));
+        return new Contender(tuned.name + ", " + DRIVER_SETTING, tuned.role, uri, tuned.waits, tuned.opener);
+    }
+
+    static String withParameter(String uri, String parameter) {
+        return uri + (uri.contains("?") ? "&" : "?") + parameter;
+    }
+
+    private static WriteLeaseProvider provider(String uri) {
+        return WriteLeaseProviderFactory.open(ProviderSettings.parse(uri), ProviderContext.system());
+    }
+
+    private static LockClient withShortLived(
+            LeaseClient leases, Supplier<WriteLeaseProvider> store, Duration ttl, Closeable pool) {
+        LockClient client = lockClient(leases, ttl);
+        ShortLivedClients shortLived = new ShortLivedClients(store, ttl);
+        return new LockClient(
+                client.library(), client.attempt(), Optional.of(shortLived::open), Optional.empty(), () -> {
+                    client.close();
+                    shortLived.close();
+                    pool.close();
+                });
+    }
+
     /** Clients that share one provider. Each deletes the records of its keys when it closes, and the provider keeps its connections. */
     private static final class ShortLivedClients {
-        private final String uri;
+        private final Supplier<WriteLeaseProvider> store;
         private final Duration ttl;
         private @Nullable WriteLeaseProvider provider;
 
-        ShortLivedClients(String uri, Duration ttl) {
-            this.uri = uri;
+        ShortLivedClients(Supplier<WriteLeaseProvider> store, Duration ttl) {
+            this.store = store;
             this.ttl = ttl;
         }
 
         LockClient open() {
             if (provider == null) {
-                provider = WriteLeaseProviderFactory.open(ProviderSettings.parse(uri), ProviderContext.system());
+                provider = store.get();
             }
             LeaseClient client = LeaseClient.builder().provider(provider).open();
             return new LockClient(
@@ -66,6 +130,11 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
                 provider.close();
             }
         }
+    }
+
+    /** The first word of the name, which the set-ups of one library share. A baseline has code of its own. */
+    String library() {
+        return role == Role.LIMIT ? name : name.replaceFirst(" .*", "");
     }
 
     Contender as(String otherName, Role otherRole) {
@@ -125,9 +194,9 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
                         ours,
                         BareDrivers.sql(uri),
                         Rivals.shedLock(uri),
-                        Rivals.shedLockWithAutoCommit(uri),
+                        withDriverSetting(uri, Rivals::shedLockWithAutoCommit),
                         Rivals.springIntegration(uri),
-                        Rivals.springIntegrationWithAutoCommit(uri));
+                        withDriverSetting(uri, Rivals::springIntegrationWithAutoCommit));
             case "mongodb" -> List.of(ours, Rivals.shedLockOnMongo(uri));
             case "raft" -> List.of(ours, BareDrivers.raft(uri));
             case "s3", "file", "local" -> List.of(ours);
@@ -135,7 +204,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
         };
     }
 
-    /** Leasehold and the other libraries, each in its usual set-up and in its fastest one. */
+    /** Leasehold with its defaults, and each other library in its usual set-up and in its fastest one. */
     static List<Contender> libraries(String uri) {
         return all(uri).stream()
                 .filter(contender ->

@@ -9,20 +9,26 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Threads that all want one new key. Each releases it at once, and asks again. */
+/** Threads that all want one new key. Each holds it for a while or not at all, and asks again. */
 final class Contention implements AutoCloseable {
 
     private static final Duration LAST_TURNS = Duration.ofSeconds(1);
 
     private final String key = LockBenchmarks.newKey();
     private final int threads;
+    private final Duration hold;
     private final CountDownLatch withoutTurn;
     private final Callers callers;
     private volatile @Nullable HandOvers counted;
     private volatile boolean isOver;
 
-    /** Starts the threads, and spreads them over the clients. */
     Contention(List<LockClient> clients, int threads) {
+        this(clients, threads, Duration.ZERO);
+    }
+
+    /** Starts the threads, and spreads them over the clients. */
+    Contention(List<LockClient> clients, int threads, Duration hold) {
+        this.hold = hold;
         this.threads = threads;
         this.withoutTurn = new CountDownLatch(threads);
         this.callers = new Callers(threads, thread -> takeTurns(clients.get(thread % clients.size()), thread));
@@ -42,7 +48,11 @@ final class Contention implements AutoCloseable {
         if (handOvers != null) {
             handOvers.granted(thread);
         }
-        held.release();
+        try {
+            TimeUnit.NANOSECONDS.sleep(hold.toNanos());
+        } finally {
+            held.release();
+        }
     }
 
     /** Waits until each thread has had the key, or the time is over. A library without a queue may never serve some of them. */
@@ -61,8 +71,12 @@ final class Contention implements AutoCloseable {
 
     /** Gives the waiters a moment for their last turn. Throws if a thread has failed. */
     void finish() throws InterruptedException, ExecutionException {
+        finish(LAST_TURNS);
+    }
+
+    void finish(Duration limit) throws InterruptedException, ExecutionException {
         isOver = true;
-        callers.await(LAST_TURNS);
+        callers.await(limit);
     }
 
     @Override

@@ -20,6 +20,8 @@ record Figure(String provider, String work, String subject, Role role, String un
     /** What a contender is compared as. */
     enum Role {
         OURS,
+        /** Leasehold in a further set-up. It is compared with the other libraries, and never counts as one. */
+        VARIANT,
         /** A baseline, such as a bare driver that sends the fewest requests that could do the job. */
         LIMIT,
         /** A library that a user could take instead of Leasehold, set up for speed. */

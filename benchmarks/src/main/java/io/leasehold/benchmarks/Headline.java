@@ -6,11 +6,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Writes the table of the README from the stored samples: for each task, whether Leasehold is faster or slower than the fastest other library. */
+/** Writes the table of the README from the stored samples: for each task, Leasehold's figure with default settings beside the fastest other library's. */
 final class Headline {
 
     static final String BEGIN = "<!-- ./benchmark writes this table. -->";
@@ -25,21 +24,20 @@ final class Headline {
             new Store("PostgreSQL", "postgresql"),
             new Store("etcd", "etcd"),
             new Store("ZooKeeper", "zookeeper"),
-            new Store("MongoDB", "mongodb"),
-            new Store("DynamoDB", "dynamodb"));
+            new Store("MongoDB", "mongodb"));
 
-    private static final List<Task> TASKS = List.of(
-            new Task("Lock and unlock the same key again", "", Workload.SAME_KEY),
-            new Task("Lock and unlock a new key", "", Workload.NEW_KEY),
-            new Task("Lock and unlock a key that two processes take in turn", "", Workload.OTHER_CLIENTS_KEY),
-            new Task("Lock and unlock a key that only another process has had", "", Workload.UNSEEN_KEY),
-            new Task("The same, over a network", Suites.DELAYED, Workload.UNSEEN_KEY),
-            new Task("Try a key that is taken", "", Workload.REFUSED),
-            new Task("Serve 200 threads that wait for one key, over a network", Suites.DELAYED, Workload.WAITERS),
-            new Task(
-                    "Serve 128 threads that lock popular and rare keys, over a network",
-                    Suites.DELAYED,
-                    Workload.WEB_SERVICE));
+    private static final Task ON_ONE_MACHINE =
+            new Task("Lock and unlock on one machine, in ms", "", Workload.UNSEEN_KEY);
+    private static final Task OVER_NETWORK =
+            new Task("The same over a network, in ms", Suites.DELAYED, Workload.UNSEEN_KEY);
+    private static final Task BUSY_KEY = new Task(
+            "Eight clients hold one key for 20 ms each, over a network, in locks a second",
+            Suites.DELAYED,
+            Workload.BUSY_KEY);
+
+    /** Stands in for the busy key if a stored suite lacks that. */
+    private static final Task WAITERS = new Task(
+            "200 threads wait for one key, over a network, in locks a second", Suites.DELAYED, Workload.WAITERS);
 
     private Headline() {}
 
@@ -58,10 +56,11 @@ final class Headline {
     static String table(List<Run> runs) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(row("task", Store::name));
-        for (Task task : TASKS) {
-            rows.add(row(
-                    task.text(),
-                    store -> ratio(runs, store, task).map(Headline::inWords).orElse("-")));
+        boolean hasBusyKey = runs.stream()
+                .filter(run -> run.provider().endsWith(Suites.DELAYED))
+                .allMatch(run -> run.ours(Workload.BUSY_KEY.title).isPresent());
+        for (Task task : List.of(ON_ONE_MACHINE, OVER_NETWORK, hasBusyKey ? BUSY_KEY : WAITERS)) {
+            rows.add(row(task.text(), store -> cell(runs, store, task)));
         }
         return Report.markdown(rows);
     }
@@ -70,23 +69,24 @@ final class Headline {
         return Stream.concat(Stream.of(first), STORES.stream().map(cell)).toList();
     }
 
-    private static Optional<Figure> ratio(List<Run> runs, Store store, Task task) {
+    private static String cell(List<Run> runs, Store store, Task task) {
+        String work = task.workload().title;
         return runs.stream()
                 .filter(run -> run.provider().equals(store.suite() + task.endOfSuite()))
                 .findFirst()
-                .flatMap(run -> Report.besideFastest(run, task.workload().title));
+                .flatMap(run -> run.ours(work).map(ours -> number(ours) + ofRival(run, work)))
+                .orElse("-");
     }
 
-    private static String inWords(Figure ratio) {
-        double factor = Math.max(ratio.median(), 1 / ratio.median());
-        if (factor < 1.05) {
-            return "the same";
-        }
-        return String.format(
-                Locale.ROOT,
-                "%s%.1f x %s",
-                Report.markIfUnclear(ratio),
-                factor,
-                ratio.median() < 1 ? "faster" : "slower");
+    private static String ofRival(Run run, String work) {
+        return Report.fastestRival(run, work)
+                .map(rival -> " (" + number(rival) + ")")
+                .orElse("");
+    }
+
+    /** Two digits, because the rounds agree on no more. */
+    private static String number(Figure figure) {
+        double value = figure.unit().equals("us") ? figure.median() / 1e3 : figure.median();
+        return String.format(Locale.ROOT, value >= 10 ? "%,.0f" : value >= 1 ? "%.1f" : "%.2f", value);
     }
 }

@@ -1,19 +1,16 @@
 package io.leasehold.benchmarks;
 
 import com.sun.management.ThreadMXBean;
-import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.benchmarks.Figure.Role;
 import io.leasehold.benchmarks.LockClient.Held;
-import io.leasehold.benchmarks.Rounds.Round;
 import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.Sampler.WarmUp;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -22,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 
 /** Measures clients that acquire and release keys without waiting. A method that returns figures is one workload. */
@@ -33,44 +31,54 @@ record LockBenchmarks(Sampler sampler) {
 
     private static final Duration SPAN_OF_ONE = Duration.ofMillis(100);
     private static final Duration SPAN_OF_MANY = Duration.ofMillis(400);
-    private static final Duration SPAN_OF_BURST = Duration.ofMillis(50);
-    static final WarmUp SHORT_WARM_UP = new WarmUp(2, 5);
 
     /** Is enough for code that is compiled already: new clients only have to open their connections. */
-    private static final WarmUp AFTER_COMPILING = new WarmUp(1, 2);
+    static final WarmUp AFTER_COMPILING = new WarmUp(1, 2);
 
     private static final Rounds TWO_CLIENTS = new Rounds(2, AFTER_COMPILING, 7);
 
+    /** The limit of a warm-up that has only one workload. */
     static final Duration LONG_COMPILING = Duration.ofSeconds(30);
-    static final Duration SHORT_COMPILING = Duration.ofSeconds(12);
+
+    static final String FREE_KEYS = "free keys";
+
+    private static final int WARM_UP_LOCKS = 25_000;
+    private static final int STEPS_OF_PASS = 25;
+    private static final CountedWarmUp BURSTS = new CountedWarmUp(5_000, Duration.ofSeconds(8));
+    private static final Duration SPAN_OF_BURST = Duration.ofMillis(100);
+    private static final Duration WARM_UP_OF_MEMBERS = Duration.ofSeconds(60);
 
     /** Their records stay, and those of {@code local:} would fill the heap. */
     private static final int MAX_UNSEEN_KEYS = 1_000;
 
     /** Runs all workloads on a server, also those with waiters. Baselines take part only where they can write the same keys again and again. */
-    static void all(SuiteRun run, List<Contender> contenders) throws InterruptedException {
+    static void all(SuiteRun run, Lineup lineup) throws InterruptedException {
+        List<Contender> contenders = lineup.freeKeys();
         LockBenchmarks locks = new LockBenchmarks(run.sampler());
         WaiterBenchmarks waiters = new WaiterBenchmarks(run.sampler());
         List<Contender> libraries = contenders.stream()
                 .filter(contender -> contender.role() != Role.LIMIT)
                 .toList();
-        run.measure("warm-up on one thread", () -> locks.warmUp(contenders, LONG_COMPILING));
-        run.measure("warm-up with bursts of threads", () -> locks.warmUpWithBursts(contenders));
-        run.measure(MANY_KEYS, () -> locks.manyKeys(contenders)); // early: it warms up a server that is a JVM
-        run.measure(Workload.NEW_KEY_32_THREADS.title, () -> locks.newKeys(libraries, 32));
+        if (run.sampler().isOfRaft()) {
+            run.measure("warm-up of the members", () -> locks.warmUpMembers(contenders.get(0)));
+        }
+        warmUpFreeKeys(run, contenders);
         run.measure(Workload.SAME_KEY.title, () -> locks.sameKey(contenders));
         run.measure(Workload.NEW_KEY.title, () -> locks.newKeys(libraries, 1));
         run.measure(Workload.OTHER_CLIENTS_KEY.title, () -> locks.otherClientsKey(libraries));
         run.measure(Workload.UNSEEN_KEY.title, () -> locks.unseenKeys(libraries));
         run.measure(Workload.REFUSED.title, () -> locks.refused(libraries));
+        // after the workloads of one thread, because many threads give the compiler new work
+        run.measure(MANY_KEYS, () -> locks.manyKeys(contenders));
+        run.measure(Workload.NEW_KEY_32_THREADS.title, () -> locks.newKeys(libraries, 32));
         if (run.isOfFreeKeysOnly()) {
             return;
         }
-        run.measure("warm-up with waiters", () -> waiters.warmUp(libraries));
-        run.measure("hand-over to one waiter", () -> waiters.handOver(libraries));
-        run.measure("16 clients, one key", () -> waiters.contendedKey(libraries));
+        WaiterBenchmarks.warmUp(run, lineup.waitingThreads());
+        run.measure("hand-over to one waiter", () -> waiters.handOver(lineup.waitingClients()));
+        run.measure("16 clients, one key", () -> waiters.contendedKey(lineup.waitingClients()));
         // last: after its abandoned waiters, a waiter of jetcd can miss its turn
-        run.measure(Workload.WAITERS.title, () -> waiters.crowd(libraries));
+        run.measure(Workload.WAITERS.title, () -> waiters.crowd(lineup.waitingThreads()));
         if (run.isLong() && RequestCounter.counts(contenders.get(0).uri())) {
             run.measure("requests and allocation", () -> locks.costOfSameKey(contenders));
         }
@@ -80,43 +88,88 @@ record LockBenchmarks(Sampler sampler) {
         return "bench-" + UUID.randomUUID().toString().substring(0, 8);
     }
 
-    /** Runs the workloads of one thread until the JIT compiler is idle. Returns no figures. */
-    List<Figure> warmUp(List<Contender> contenders, Duration limit) throws Exception {
-        return warmUp(TWO_CLIENTS, contenders, limit, LockBenchmarks::roundsOfOneThread);
-    }
-
-    /** Many threads take other branches, so the compiler starts again. Between the bursts, one thread leaves it a processor. */
-    List<Figure> warmUpWithBursts(List<Contender> contenders) throws Exception {
-        return warmUp(TWO_CLIENTS, contenders, SHORT_COMPILING, (contender, clients, key) -> {
-            List<Sample> samples = new ArrayList<>(manyKeysRound(clients.get(0), key, SPAN_OF_BURST));
-            if (contender.role() != Role.LIMIT) {
-                samples.addAll(newKeysRound(clients.get(0), 32, SPAN_OF_BURST));
-            }
-            samples.addAll(roundsOfOneThread(contender, clients, key));
-            return samples;
+    static void warmUpFreeKeys(SuiteRun run, List<Contender> contenders) throws InterruptedException {
+        LockBenchmarks locks = new LockBenchmarks(run.sampler());
+        run.warmUp(FREE_KEYS, () -> {
+            locks.warmUpWithBursts(contenders);
+            return locks.warmUp(contenders, run.warmUpLimits().freeKeys());
         });
     }
 
-    private static List<Sample> roundsOfOneThread(Contender contender, List<LockClient> clients, String key)
-            throws Exception {
-        List<Sample> samples = new ArrayList<>(sameKeyRound(contender, clients, key + "-same"));
-        if (contender.role() != Role.LIMIT) {
-            samples.addAll(newKeysRound(clients.get(0), 1, SPAN_OF_ONE));
-            samples.addAll(otherClientsKeyRound(contender, clients, key));
-            samples.addAll(unseenKeysRound(contender, clients, key));
-            samples.addAll(refusedRound(contender, clients, key));
+    /** Shows the compiler the branches that only many threads take. If it met them later, it would throw its code away. */
+    void warmUpWithBursts(List<Contender> contenders) throws Exception {
+        String unused = Rounds.repeatUntilWarm(sampler, BURSTS, 1, contenders, (contender, clients, key) -> {
+            LockClient client = clients.get(0);
+            long taken = takeOwnKeys(client, key, SPAN_OF_BURST);
+            if (contender.role() != Role.LIMIT) {
+                try (LockClient once = client.forNewKeys()) {
+                    taken += takeNewKeys(once, 32, SPAN_OF_BURST);
+                }
+            }
+            return taken;
+        });
+    }
+
+    /** Takes keys in all ways of the workloads of one thread, which leaves the compiler a processor. Returns how the warm-up has ended. */
+    String warmUp(List<Contender> contenders, Duration limit) throws Exception {
+        return Rounds.repeatUntilWarm(
+                sampler, new CountedWarmUp(WARM_UP_LOCKS, limit), 2, contenders, LockBenchmarks::passOfOneThread);
+    }
+
+    static long passOfOneThread(Contender contender, List<LockClient> clients, String key) throws Exception {
+        LockClient one = clients.get(0);
+        LockClient other = clients.get(1);
+        long taken = pass(one, step -> key + "-same");
+        if (contender.role() == Role.LIMIT) {
+            return taken;
         }
-        return samples;
+        String prefix = key + "-" + newKey();
+        try (LockClient once = one.forNewKeys()) {
+            taken += pass(once, step -> prefix + "-new-" + step);
+        }
+        taken += pass(other, step -> prefix + "-kept-" + step);
+        taken += pass(one, step -> prefix + "-kept-" + step);
+        for (int step = 0; step < STEPS_OF_PASS; step++) {
+            clients.get(step % 2).acquire(key).release();
+            taken++;
+        }
+        if (one.attempt().isPresent()) {
+            Held held = other.acquire(key + "-held");
+            for (int step = 0; step < STEPS_OF_PASS; step++) {
+                expectRefusal(contender, one, key + "-held");
+            }
+            held.release();
+            taken++;
+        }
+        return taken;
     }
 
-    /** As {@link #warmUp(List, Duration)}, for contenders that can have only one client. */
-    List<Figure> warmUpWithOneClient(List<Contender> contenders) throws Exception {
-        return warmUp(new Rounds(1, AFTER_COMPILING, 1), contenders, LONG_COMPILING, LockBenchmarks::sameKeyRound);
+    private static long pass(LockClient client, IntFunction<String> keyOfStep) throws Exception {
+        for (int step = 0; step < STEPS_OF_PASS; step++) {
+            client.acquire(keyOfStep.apply(step)).release();
+        }
+        return STEPS_OF_PASS;
     }
 
-    List<Figure> warmUp(Rounds rounds, List<Contender> contenders, Duration limit, Round round) throws Exception {
-        if (!sampler.quick() && !rounds.repeatUntilCompiled(contenders, limit, round)) {
-            sampler.onUnstable().accept("the JIT compiler, after a warm-up of " + Durations.text(limit));
+    /** As {@link #warmUp}, for contenders that can have only one client. */
+    String warmUpWithOneClient(List<Contender> contenders) throws Exception {
+        return Rounds.repeatUntilWarm(
+                sampler,
+                new CountedWarmUp(WARM_UP_LOCKS, LONG_COMPILING),
+                1,
+                contenders,
+                (contender, clients, key) -> pass(clients.get(0), step -> key));
+    }
+
+    /** Raft members are JVMs too. Bursts give them many calls, and between the bursts their compilers get the processors. Returns no figures. */
+    private List<Figure> warmUpMembers(Contender ours) throws Exception {
+        long end = System.nanoTime()
+                + sampler.pick(Duration.ZERO, WARM_UP_OF_MEMBERS).toNanos();
+        String key = newKey();
+        try (LockClient client = ours.open(Rounds.TTL)) {
+            do {
+                long unused = takeOwnKeys(client, key, SPAN_OF_MANY) + pass(client, step -> key);
+            } while (System.nanoTime() - end < 0);
         }
         return List.of();
     }
@@ -176,13 +229,15 @@ record LockBenchmarks(Sampler sampler) {
             return List.of();
         }
         Held held = clients.get(1).acquire(key);
-        List<Sample> samples = time(Workload.REFUSED.title, step -> {
-            if (clients.get(0).attempt().orElseThrow().isGranted(key)) {
-                throw new IllegalStateException(contender.name() + " granted a key that is held");
-            }
-        });
+        List<Sample> samples = time(Workload.REFUSED.title, step -> expectRefusal(contender, clients.get(0), key));
         held.release();
         return samples;
+    }
+
+    private static void expectRefusal(Contender contender, LockClient client, String key) throws Exception {
+        if (client.attempt().orElseThrow().isGranted(key)) {
+            throw new IllegalStateException(contender.name() + " granted a key that is held");
+        }
     }
 
     /** Repeats a step on this thread for a while. The step gets its number. */
@@ -203,22 +258,26 @@ record LockBenchmarks(Sampler sampler) {
     }
 
     private static List<Sample> newKeysRound(LockClient client, int threads, Duration span) throws Exception {
-        String prefix = newKey() + "-";
-        AtomicLong next = new AtomicLong();
         long start;
         long done;
         try (LockClient round = client.forNewKeys()) {
             start = System.nanoTime();
-            done = repeat(
-                    threads,
-                    span,
-                    thread -> round.acquire(prefix + next.incrementAndGet()).release());
+            done = takeNewKeys(round, threads, span);
         }
         double nanos = System.nanoTime() - start;
         return List.of(
                 threads == 1
                         ? new Sample(Workload.NEW_KEY.title, "us", nanos / 1e3 / done)
                         : new Sample(Workload.NEW_KEY_32_THREADS.title, "ops/s", done * 1e9 / nanos));
+    }
+
+    private static long takeNewKeys(LockClient client, int threads, Duration span) throws Exception {
+        String prefix = newKey() + "-";
+        AtomicLong next = new AtomicLong();
+        return repeat(
+                threads,
+                span,
+                thread -> client.acquire(prefix + next.incrementAndGet()).release());
     }
 
     /** Counts the requests and the allocated bytes of an acquire and its release. They are the same on every machine. */
@@ -247,8 +306,10 @@ record LockBenchmarks(Sampler sampler) {
 
     /** 64 threads share a client. Each acquires and releases a free key of its own. */
     List<Figure> manyKeys(List<Contender> contenders) throws Exception {
-        // Raft members are JVMs too, and share the processors with their compilers
-        WarmUp warmUp = sampler.isOfRaft() ? new WarmUp(12, 8) : new WarmUp(1, 3);
+        return manyKeys(contenders, new WarmUp(1, 3));
+    }
+
+    List<Figure> manyKeys(List<Contender> contenders, WarmUp warmUp) throws Exception {
         return new Rounds(1, warmUp, 5)
                 .measure(
                         sampler,
@@ -258,9 +319,12 @@ record LockBenchmarks(Sampler sampler) {
 
     private static List<Sample> manyKeysRound(LockClient client, String prefix, Duration span) throws Exception {
         long start = System.nanoTime();
-        long done =
-                repeat(64, span, thread -> client.acquire(prefix + "-" + thread).release());
+        long done = takeOwnKeys(client, prefix, span);
         return List.of(new Sample(MANY_KEYS, "ops/s", done * 1e9 / (System.nanoTime() - start)));
+    }
+
+    private static long takeOwnKeys(LockClient client, String prefix, Duration span) throws Exception {
+        return repeat(64, span, thread -> client.acquire(prefix + "-" + thread).release());
     }
 
     /** Repeats a step on several threads for a while. Returns how often it has run, when all threads have ended. */

@@ -30,21 +30,49 @@ record RecipeBenchmarks(Sampler sampler) {
     /** Without any work, clients would seldom meet, and a library would gain nothing from letting several in. */
     private static final Duration WORK = Duration.ofMillis(2);
 
+    /** The plain locks before have warmed up the client and the driver. */
+    private static final CountedWarmUp WARM_UP = new CountedWarmUp(10_000, Duration.ofSeconds(20));
+
+    private static final int FREE_TURNS_OF_PASS = 200;
+    private static final int CONTENDED_TURNS_OF_PASS = 5;
+
     /** Runs all workloads, if another library has such locks on that server. */
     static void all(SuiteRun run, String uri) throws InterruptedException {
         RecipeBenchmarks recipes = new RecipeBenchmarks(run.sampler());
         List<Contender> permits = RecipeContenders.permits(uri, PERMITS);
         if (!permits.isEmpty()) {
+            run.warmUp("permits", () -> recipes.warmUp(permits));
             run.measure(FREE_PERMIT, () -> recipes.free(FREE_PERMIT, permits, LockClient::library));
             run.measure(CONTENDED_PERMITS, () -> recipes.contendedPermits(permits));
         }
         List<Contender> readWrite = RecipeContenders.readWrite(uri);
         if (!readWrite.isEmpty()) {
+            run.warmUp("read-write leases", () -> recipes.warmUp(readWrite));
             run.measure(FREE_READ, () -> recipes.free(FREE_READ, readWrite, RecipeBenchmarks::reader));
             run.measure(FREE_WRITE, () -> recipes.free(FREE_WRITE, readWrite, LockClient::library));
             run.measure(CONTENDED_READ_WRITE, () -> recipes.contendedReadWrite(readWrite));
         }
         RecipeBursts.all(run, uri);
+    }
+
+    /** In each pass, one client is alone with a name, and then all compete for another one. */
+    private String warmUp(List<Contender> contenders) throws Exception {
+        return Rounds.repeatUntilWarm(sampler, WARM_UP, CLIENTS, contenders, (contender, clients, name) -> {
+            takeTurns(clients.get(0), name + "-free", FREE_TURNS_OF_PASS);
+            try (Callers callers =
+                    new Callers(CLIENTS, client -> takeTurns(clients.get(client), name, CONTENDED_TURNS_OF_PASS))) {
+                callers.await(Duration.ofDays(1)); // the suite ends a warm-up that hangs
+            }
+            return FREE_TURNS_OF_PASS + (long) CLIENTS * CONTENDED_TURNS_OF_PASS;
+        });
+    }
+
+    /** Every second turn reads, if this kind of lock has readers. */
+    private static void takeTurns(LockClient client, String name, int turns) throws Exception {
+        for (int turn = 0; turn < turns; turn++) {
+            Acquire kind = turn % 2 == 0 ? client.reader().orElse(client.library()) : client.library();
+            kind.acquire(name).release();
+        }
     }
 
     private static Acquire reader(LockClient client) {
@@ -54,7 +82,7 @@ record RecipeBenchmarks(Sampler sampler) {
     /** One client acquires and releases again and again. Nobody else uses the name. */
     private List<Figure> free(String work, List<Contender> contenders, Function<LockClient, Acquire> kind)
             throws Exception {
-        return new Rounds(1, LockBenchmarks.SHORT_WARM_UP, 7)
+        return new Rounds(1, LockBenchmarks.AFTER_COMPILING, 7)
                 .measure(sampler, contenders, (contender, clients, name) -> {
                     Acquire acquire = kind.apply(clients.get(0));
                     return LockBenchmarks.time(

@@ -4,6 +4,7 @@ import static io.leasehold.benchmarks.Figure.Role.LIMIT;
 import static io.leasehold.benchmarks.Figure.Role.OURS;
 import static io.leasehold.benchmarks.Figure.Role.RIVAL;
 import static io.leasehold.benchmarks.Figure.Role.USUAL;
+import static io.leasehold.benchmarks.Figure.Role.VARIANT;
 import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
@@ -36,9 +37,9 @@ record Report(Path page, String text) {
     static final String BEGIN = "<!-- ./benchmark writes this comparison. -->";
     static final String END = "<!-- End of the comparison. -->";
 
-    /** These describe one run, and not the method. */
+    /** These describe one run, or the text of the page says them. */
     private static final Set<String> ONLY_IN_FILES =
-            Set.of("command", "date", "load average before", "still getting faster after the warm-up");
+            Set.of(Run.TTL, "command", "date", "load average before", "still getting faster after the warm-up");
 
     private static final String NO_RUN = "No run is stored. `./benchmark` makes one.\n";
     private static final List<String> COMPARED =
@@ -62,7 +63,9 @@ record Report(Path page, String text) {
         for (Run run : runs) {
             Map<String, String> own = new TreeMap<>(run.setting());
             own.keySet().removeAll(common.keySet());
-            text.append("\n### %s\n\n%s%s".formatted(run.provider(), table(comparable(run)), paragraph(own)));
+            text.append("\n### %s\n\n%s%s"
+                    .formatted(run.provider(), table(comparable(run), inComparison(run)), paragraph(own)));
+            text.append(warmUps(run));
         }
         return new Report(page, text.toString());
     }
@@ -92,7 +95,7 @@ record Report(Path page, String text) {
         return runs;
     }
 
-    /** A row for each suite that has another library. A cell is Leasehold's cost beside the library and set-up that is fastest in that workload. */
+    /** A row for each suite that has another library, and for each further set-up of Leasehold. A cell is Leasehold's cost beside the library and set-up that is fastest in that workload. */
     static String comparison(List<Run> runs) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(Stream.concat(Stream.of("suite", "beside"), COMPARED.stream()).toList());
@@ -107,8 +110,51 @@ record Report(Path page, String text) {
                 row.add(besideFastest(run, work).map(Report::ratio).orElse("-"));
             }
             rows.add(row);
+            run.figures().stream()
+                    .filter(figure -> figure.role() == VARIANT)
+                    .map(Figure::subject)
+                    .distinct()
+                    .forEach(variant -> rows.add(rowOfVariant(run, variant)));
         }
         return runs.isEmpty() ? NO_RUN : markdown(rows);
+    }
+
+    private static List<String> rowOfVariant(Run run, String variant) {
+        String setUp = variant.replaceFirst("^leasehold ", "").replaceFirst(":.*", "");
+        List<String> row = new ArrayList<>(List.of(run.provider() + ", " + setUp, "the same"));
+        for (String work : COMPARED) {
+            row.add(run.figures().stream()
+                    .filter(figure ->
+                            figure.subject().equals(variant) && figure.work().equals(work))
+                    .findFirst()
+                    .flatMap(ours -> fastestRival(run, work).flatMap(ours::relativeTo))
+                    .map(Report::ratio)
+                    .orElse("-"));
+        }
+        return row;
+    }
+
+    /** The figures of other libraries whose ratios stand in the comparison. */
+    private static List<Figure> inComparison(Run run) {
+        return isCompared(run)
+                ? COMPARED.stream()
+                        .flatMap(work -> fastestRival(run, work).stream())
+                        .toList()
+                : List.of();
+    }
+
+    /** A paragraph that says where the warm-up of a suite fell short of the method. Empty if it did not. */
+    static String warmUps(Run run) {
+        if (run.lacksCountedWarmUp()) {
+            return "\nThis suite was measured " + Run.UNCOUNTED + ".\n";
+        }
+        String sentences = new TreeMap<>(run.setting())
+                .entrySet().stream()
+                        .filter(entry -> entry.getKey().startsWith(Run.WARM_UP))
+                        .filter(entry -> !entry.getValue().equals(CountedWarmUp.COMPLETE))
+                        .map(entry -> "The " + entry.getKey() + " " + entry.getValue() + ".\n")
+                        .collect(joining());
+        return sentences.isEmpty() ? "" : "\n" + sentences;
     }
 
     /** A suite with only one of these workloads, such as {@code raft}, compares logs and not locks. */
@@ -124,7 +170,7 @@ record Report(Path page, String text) {
     }
 
     /** Empty if the run has only usual set-ups, because the fastest one is unknown then. */
-    private static Optional<Figure> fastestRival(Run run, String work) {
+    static Optional<Figure> fastestRival(Run run, String work) {
         List<Figure> others = run.figures().stream()
                 .filter(figure -> (figure.role() == RIVAL || figure.role() == USUAL)
                         && figure.work().equals(work))
@@ -146,6 +192,7 @@ record Report(Path page, String text) {
     private static String paragraph(Map<String, String> setting) {
         String items = setting.entrySet().stream()
                 .filter(entry -> !ONLY_IN_FILES.contains(entry.getKey()))
+                .filter(entry -> !entry.getKey().startsWith(Run.WARM_UP))
                 .map(entry -> "* " + entry.getKey() + ": " + entry.getValue() + "\n")
                 .collect(joining());
         return items.isEmpty() ? "" : "\n" + items;
@@ -153,8 +200,15 @@ record Report(Path page, String text) {
 
     /** A row for each workload, and a column for each contender. */
     static String table(Run run) {
-        List<String> subjects =
-                run.figures().stream().map(Figure::subject).distinct().toList();
+        return table(run, List.of());
+    }
+
+    private static String table(Run run, List<Figure> inComparison) {
+        List<String> subjects = run.figures().stream()
+                .sorted(Comparator.comparing(figure -> !isOurs(figure)))
+                .map(Figure::subject)
+                .distinct()
+                .toList();
         Map<String, List<Figure>> works = run.figures().stream()
                 .sorted(Comparator.comparing(
                         figure -> COMPARED.contains(figure.work()) ? COMPARED.indexOf(figure.work()) : COMPARED.size()))
@@ -167,7 +221,9 @@ record Report(Path page, String text) {
                 row.add(figures.stream()
                         .filter(figure -> figure.subject().equals(subject))
                         .findFirst()
-                        .map(figure -> cell(figure, run.ours(work)))
+                        .map(figure -> inComparison.contains(figure)
+                                ? "**" + number(figure.median()) + "**"
+                                : cell(figure, run.ours(work)))
                         .orElse(""));
             }
             rows.add(row);
@@ -175,8 +231,12 @@ record Report(Path page, String text) {
         return markdown(rows);
     }
 
+    private static boolean isOurs(Figure figure) {
+        return figure.role() == OURS || figure.role() == VARIANT;
+    }
+
     private static String cell(Figure figure, Optional<Figure> ours) {
-        String ratio = figure.role() == OURS
+        String ratio = isOurs(figure)
                 ? ""
                 : ours.flatMap(one -> one.relativeTo(figure))
                         .map(found -> " (" + ratio(found) + ")")
@@ -189,7 +249,7 @@ record Report(Path page, String text) {
     }
 
     /** Marks a ratio whose rounds disagree on who is faster. */
-    static String markIfUnclear(Figure ratio) {
+    private static String markIfUnclear(Figure ratio) {
         return ratio.least() < 1 && ratio.most() > 1 ? "~" : "";
     }
 

@@ -1,6 +1,6 @@
 package io.leasehold.benchmarks;
 
-import io.leasehold.benchmarks.Sampler.Measurement;
+import io.leasehold.LeaseSpec;
 import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.Sampler.WarmUp;
 import java.time.Duration;
@@ -15,38 +15,43 @@ import java.util.List;
  */
 record Rounds(int clientsEach, WarmUp warmUp, int count) {
 
-    /** No lease ends while it is measured. */
-    private static final Duration TTL = Duration.ofSeconds(30);
+    static final Duration TTL = LeaseSpec.DEFAULT_TTL;
 
     /** What a round does with the clients of one contender. The key is used by no other contender. */
-    interface Round {
-        List<Sample> measure(Contender contender, List<LockClient> clients, String key) throws Exception;
+    interface Round<R> {
+        R run(Contender contender, List<LockClient> clients, String key) throws Exception;
+    }
+
+    /** A round that has its clients and its key. */
+    private interface OpenRound<R> {
+        R run(Contender contender) throws Exception;
     }
 
     /** What happens while the clients are open. */
-    private interface Use<T> {
-        T of(Measurement measurement) throws Exception;
+    private interface Use<R, T> {
+        T of(OpenRound<R> round) throws Exception;
     }
 
     /** Opens the clients, and measures the contenders in turn. */
-    List<Figure> measure(Sampler sampler, List<Contender> contenders, Round round) throws Exception {
+    List<Figure> measure(Sampler sampler, List<Contender> contenders, Round<List<Sample>> round) throws Exception {
         return withClients(
-                contenders, round, each -> sampler.measureWarm(contenders, warmUp, sampler.pick(1, count), each));
-    }
-
-    /** Opens the clients, and repeats the round of each contender in turn. Returns whether the JIT compiler became idle within the limit. */
-    boolean repeatUntilCompiled(List<Contender> contenders, Duration limit, Round round) throws Exception {
-        return withClients(
+                clientsEach,
                 contenders,
                 round,
-                each -> JitCompiler.OF_THIS_JVM.repeatUntilIdle(limit, pass -> {
-                    for (Contender contender : contenders) {
-                        List<Sample> unused = each.measure(contender);
-                    }
-                }));
+                each -> sampler.measureWarm(contenders, warmUp, sampler.pick(1, count), each::run));
     }
 
-    private <T> T withClients(List<Contender> contenders, Round round, Use<T> use) throws Exception {
+    /** Opens the clients, and repeats a pass that returns how many locks it took. A quick run has one pass. Returns how the warm-up has ended. */
+    static String repeatUntilWarm(
+            Sampler sampler, CountedWarmUp goal, int clientsEach, List<Contender> contenders, Round<Long> pass)
+            throws Exception {
+        CountedWarmUp chosen = sampler.pick(new CountedWarmUp(goal.locks(), Duration.ZERO), goal);
+        return withClients(
+                clientsEach, contenders, pass, each -> chosen.run(JitCompiler.OF_THIS_JVM, contenders, each::run));
+    }
+
+    private static <R, T> T withClients(int clientsEach, List<Contender> contenders, Round<R> round, Use<R, T> use)
+            throws Exception {
         List<LockClient> clients = new ArrayList<>();
         String run = LockBenchmarks.newKey();
         try {
@@ -58,7 +63,7 @@ record Rounds(int clientsEach, WarmUp warmUp, int count) {
             return use.of(contender -> {
                 int place = contenders.indexOf(contender);
                 List<LockClient> own = clients.subList(place * clientsEach, (place + 1) * clientsEach);
-                return round.measure(contender, own, run + "-" + place);
+                return round.run(contender, own, run + "-" + place);
             });
         } finally {
             for (LockClient client : clients) {

@@ -26,6 +26,14 @@ import java.util.stream.Stream;
  */
 record Run(String provider, Map<String, String> setting, List<Figure> figures) {
 
+    /** Begins the settings that say how a phase of the warm-up has ended. */
+    static final String WARM_UP = "warm-up with ";
+
+    /** The setting that each suite has which warms up by count. */
+    static final String TTL = "ttl";
+
+    static final String UNCOUNTED = "without the warm-up by count, and with a ttl of 30 s";
+
     private static final String EARLIER = "the workloads that `--free-keys` leaves out were measured";
 
     private static final ObjectMapper JSON = new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
@@ -47,9 +55,20 @@ record Run(String provider, Map<String, String> setting, List<Figure> figures) {
         }
         Map<String, String> noted = new TreeMap<>(setting);
         String origin = earlier.setting.get("date") + " on " + earlier.setting.get("processors");
-        noted.put(EARLIER, earlier.setting.getOrDefault(EARLIER, origin));
+        String method = setting.containsKey(TTL) && earlier.lacksCountedWarmUp() ? ", " + UNCOUNTED : "";
+        noted.put(EARLIER, earlier.setting.getOrDefault(EARLIER, origin) + method);
+        earlier.setting.forEach((name, value) -> {
+            if (name.startsWith(WARM_UP)) {
+                noted.putIfAbsent(name, value);
+            }
+        });
         return new Run(
                 provider, noted, Stream.concat(figures.stream(), kept.stream()).toList());
+    }
+
+    /** Whether this is a suite of locks that was measured {@value #UNCOUNTED}. */
+    boolean lacksCountedWarmUp() {
+        return ours(Workload.SAME_KEY.title).isPresent() && !setting.containsKey(TTL);
     }
 
     static Run read(Path file) throws IOException {

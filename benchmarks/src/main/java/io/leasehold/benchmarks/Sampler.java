@@ -26,7 +26,9 @@ record Sampler(String suite, boolean quick, Consumer<String> onUnstable) {
     private static final int STABLE_BATCHES = 2;
 
     /** Rounds that do not count. They run in batches, whose medians are compared. */
-    record WarmUp(int roundsPerBatch, int mostBatches) {}
+    record WarmUp(int roundsPerBatch, int mostBatches) {
+        static final WarmUp NONE = new WarmUp(0, 0);
+    }
 
     Sampler(String suite, boolean quick) {
         this(suite, quick, work -> {});

@@ -192,14 +192,14 @@ record Server(String uri, Map<String, String> setting, List<ServerProcess> proce
     static Server postgresql() throws IOException, SQLException {
         Path directory = newDirectory();
         RunningServer server = start(new PostgresLauncher(directory)
-                .options("-c", "max_connections=300", "-c", "shared_preload_libraries=pg_stat_statements"));
+                .options("-c", "max_connections=800", "-c", "shared_preload_libraries=pg_stat_statements"));
         RequestCounter.query(server.uri(), "create extension pg_stat_statements"); // it counts the statements
         return database(server.uri(), "fsync and synchronous_commit are on", server, directory);
     }
 
     static Server mariaDb() throws IOException, SQLException {
         Path directory = newDirectory();
-        RunningServer server = start(new InnoDbLauncher(directory, "mariadb").options("--max-connections=300"));
+        RunningServer server = start(new InnoDbLauncher(directory, "mariadb").options("--max-connections=800"));
         // With the launcher's URL, each new connection would send further statements, which are counted.
         String uri = "jdbc:mariadb://127.0.0.1:" + server.port() + "/mysql?user=root";
         return database(uri, "innodb_flush_log_at_trx_commit is 1", server, directory);

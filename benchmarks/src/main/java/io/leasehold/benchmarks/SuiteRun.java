@@ -1,47 +1,54 @@
 package io.leasehold.benchmarks;
 
 import io.leasehold.Durations;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 
 /** Collects the figures of a suite, workload by workload. A workload that fails or hangs is noted, and the next one runs. */
 final class SuiteRun {
 
     private static final String FAILED = "failed";
     private static final String UNSTABLE = "still getting faster after the warm-up";
-    private static final Duration WORKLOAD = Duration.ofSeconds(50);
-    private static final Duration WORKLOAD_OF_RAFT = Duration.ofSeconds(170);
+    private static final Duration WORKLOAD = Duration.ofSeconds(170);
+
+    /** A warm-up ends at its own limit, unless it hangs. */
+    private static final Duration MAX_WARM_UP = Duration.ofSeconds(200);
 
     private final Sampler sampler;
     private final boolean isLong;
-    private final long endNanos;
+    private final Map<String, String> warmUps;
     private final Duration perWorkload;
     private final Map<String, String> setting = new TreeMap<>();
     private final List<Figure> figures = new ArrayList<>();
-    private Consumer<Run> afterEachWorkload = run -> {};
+    private long endNanos;
     private boolean isOfFreeKeysOnly;
+
+    SuiteRun(String suite, boolean isQuick, boolean isLong, Duration limit) {
+        this(suite, isQuick, isLong, limit, new ConcurrentHashMap<>());
+    }
 
     /**
      * Starts the clock.
      *
      * @param isLong whether the suite also runs what does not fit into the plain run
-     * @param limit no workload runs after this time
+     * @param limit no workload runs after this time, to which warm-ups do not count
+     * @param warmUps how each phase has ended that this JVM has run for this store; the suite adds its own
      */
-    SuiteRun(String suite, boolean isQuick, boolean isLong, Duration limit) {
+    SuiteRun(String suite, boolean isQuick, boolean isLong, Duration limit, Map<String, String> warmUps) {
+        this.warmUps = warmUps;
         this.sampler = new Sampler(suite, isQuick, work -> note(UNSTABLE, work));
         this.isLong = isLong;
         this.endNanos = System.nanoTime() + limit.toNanos();
-        this.perWorkload = Durations.max(sampler.isOfRaft() ? WORKLOAD_OF_RAFT : WORKLOAD, limit.dividedBy(4));
+        this.perWorkload = Durations.max(WORKLOAD, limit.dividedBy(4));
     }
 
     Sampler sampler() {
@@ -61,13 +68,30 @@ final class SuiteRun {
         isOfFreeKeysOnly = isOnly;
     }
 
-    void afterEachWorkload(Consumer<Run> listener) {
-        afterEachWorkload = listener;
+    WarmUpLimits warmUpLimits() {
+        return WarmUpLimits.of(sampler.suite());
+    }
+
+    /** Runs a phase of the warm-up, unless an earlier suite of this JVM has. Either way, the setting says how the phase has ended. */
+    void warmUp(String phase, Callable<String> warmUp) throws InterruptedException {
+        String name = Run.WARM_UP + phase;
+        if (!warmUps.containsKey(name)) {
+            long start = System.nanoTime();
+            measure(name, MAX_WARM_UP.toNanos(), () -> {
+                warmUps.put(name, warmUp.call());
+                return List.of();
+            });
+            endNanos += System.nanoTime() - start;
+        }
+        describe(Map.of(name, warmUps.getOrDefault(name, FAILED), Run.TTL, Durations.text(Rounds.TTL)));
     }
 
     /** Blocks until the workload has ended or is given up. Processes that it has started end with it. */
     void measure(String name, Callable<List<Figure>> workload) throws InterruptedException {
-        long limit = Math.min(nanosLeft(), perWorkload.toNanos());
+        measure(name, Math.min(nanosLeft(), perWorkload.toNanos()), workload);
+    }
+
+    private void measure(String name, long limit, Callable<List<Figure>> workload) throws InterruptedException {
         long start = System.nanoTime();
         long compiledBefore = JitCompiler.OF_THIS_JVM.busyMillis().getAsLong();
         FutureTask<List<Figure>> task = new FutureTask<>(workload);
@@ -87,21 +111,6 @@ final class SuiteRun {
             task.cancel(true);
             failed(name + " (out of time)", e);
         }
-        afterEachWorkload.accept(result());
-    }
-
-    /** Runs {@link LockBenchmarks#all} and {@link RecipeBenchmarks#all} on a server in a JVM of its own, which has compiled nothing for other servers. */
-    void measureLocksInChildJvm(String uri) throws IOException {
-        Run child = ChildJvm.runOf(
-                "locks",
-                "--long=" + isLong,
-                "--free-keys=" + isOfFreeKeysOnly,
-                "--limit=" + Duration.ofNanos(nanosLeft()),
-                sampler.suite(),
-                "" + sampler.quick(),
-                uri);
-        add(child.figures());
-        child.setting().forEach(this::note);
     }
 
     private long nanosLeft() {

@@ -4,9 +4,13 @@ import static java.util.Map.entry;
 import static java.util.Objects.requireNonNull;
 
 import io.leasehold.Durations;
+import io.leasehold.benchmarks.Sampler.WarmUp;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The suites that {@code ./benchmark} runs, in this order. */
@@ -38,29 +42,29 @@ final class Suites {
 
     /** What {@code ./benchmark} runs without options. */
     static final List<Suite> PLAIN = List.of(
-            server("redis", 170, MANY_KEYS),
-            server("postgresql", 170, FEWER_KEYS),
-            server("mariadb", 170, FEWER_KEYS),
-            server("etcd", 130, MANY_KEYS),
-            server("zookeeper", 230, MANY_KEYS),
-            server("dynamodb", 150, FEWER_KEYS),
-            server("mongodb", 170, FEWER_KEYS),
-            delayed("redis", 400),
-            delayed("postgresql", 400),
-            delayed("etcd", 400),
-            delayed("zookeeper", 240),
-            delayed("mongodb", 200),
-            new Suite("raft-etcd", 280, Suites::raftBesideEtcd),
-            new Suite("s3", 130, run -> locks(run, "s3")),
+            server("redis", 275, MANY_KEYS),
+            delayed("redis", 240),
+            server("postgresql", 325, FEWER_KEYS),
+            delayed("postgresql", 365),
+            server("mariadb", 370, FEWER_KEYS),
+            server("etcd", 225, MANY_KEYS),
+            delayed("etcd", 215),
+            server("zookeeper", 285, MANY_KEYS),
+            delayed("zookeeper", 210),
+            server("dynamodb", 225, FEWER_KEYS),
+            server("mongodb", 150, FEWER_KEYS),
+            delayed("mongodb", 85),
+            new Suite("raft-etcd", 340, Suites::raftBesideEtcd),
+            new Suite("s3", 85, run -> locks(run, "s3")),
             new Suite("manifest", 30, Suites::manifest),
             new Suite("kubernetes", 65, Suites::electors),
-            withoutServer("file", 120, JvmBenchmarks::file),
-            withoutServer("local", 110, JvmBenchmarks::local));
+            withoutServer("file", 85, JvmBenchmarks::file),
+            withoutServer("local", 60, JvmBenchmarks::local));
 
     private static final List<Suite> ON_REQUEST = List.of(
             server("redis-fsync", 170, MANY_KEYS),
             new Suite("etcd-3", 200, run -> locks(run, "etcd-3")),
-            new Suite("mongodb-3", 170, run -> locks(run, "mongodb-3")),
+            new Suite("mongodb-3", 90, run -> locks(run, "mongodb-3")),
             new Suite("jvm", 40, run -> run.measure("isHeld()", () -> JvmBenchmarks.isHeld(run.sampler()))),
             new Suite("raft", 120, run -> raftLeader(run, 1)),
             new Suite("raft-3", 150, run -> raftLeader(run, 3)),
@@ -77,7 +81,7 @@ final class Suites {
      * All benchmarks of one store.
      *
      * @param name as in {@code --provider NAME} and {@code benchmarks/results/NAME.json}
-     * @param seconds how long it takes on an idle machine with two processors, without {@code --long}
+     * @param seconds how long it takes on an idle machine with two processors, without {@code --long}, and after the first suite of its store
      */
     record Suite(String name, int seconds, Body body) {}
 
@@ -91,6 +95,25 @@ final class Suites {
         List<Figure> measure(Sampler sampler) throws Exception;
     }
 
+    /** The name that all suites share whose clients run the same code. */
+    static String storeOf(String suite) {
+        return suite.replaceFirst("(" + DELAYED + "|-3|-fsync)$", "");
+    }
+
+    /** Groups the names of suites by their store, in the order of each store's first suite. */
+    static Collection<List<String>> byStore(List<String> suites) {
+        return suites.stream()
+                .collect(Collectors.groupingBy(Suites::storeOf, LinkedHashMap::new, Collectors.toList()))
+                .values();
+    }
+
+    private static void measureLocks(SuiteRun run, String uri) throws InterruptedException {
+        LockBenchmarks.all(run, new Lineup(run.isLong() ? Contender.all(uri) : Contender.libraries(uri)));
+        if (!run.isOfFreeKeysOnly()) {
+            RecipeBenchmarks.all(run, uri);
+        }
+    }
+
     private static Server start(SuiteRun run, String name) throws Exception {
         Server server = requireNonNull(SERVERS.get(name)).call();
         run.describe(server.setting());
@@ -100,12 +123,14 @@ final class Suites {
     private static Suite server(String name, int seconds, int keys) {
         return new Suite(name, seconds, run -> {
             try (Server server = start(run, name)) {
-                run.measureLocksInChildJvm(server.uri());
+                measureLocks(run, server.uri());
                 if (run.isOfFreeKeysOnly()) {
                     return;
                 }
                 ProcessBenchmarks processes = new ProcessBenchmarks(run.sampler());
-                run.measure("cold start", () -> processes.coldStart(Contender.libraries(server.uri())));
+                run.measure(
+                        "cold start",
+                        () -> processes.coldStart(new Lineup(Contender.libraries(server.uri())).coldStart()));
                 if (run.isLong()) {
                     List<Contender> keepingAlive = Contender.keepingAlive(server.uri());
                     run.measure("takeover", () -> processes.takeover(keepingAlive));
@@ -128,7 +153,7 @@ final class Suites {
 
     private static void locks(SuiteRun run, String name) throws Exception {
         try (Server server = start(run, name)) {
-            run.measureLocksInChildJvm(server.uri());
+            measureLocks(run, server.uri());
         }
     }
 
@@ -179,8 +204,9 @@ final class Suites {
                 "each entry is forced to the disks of a majority, for all contenders"));
         LockBenchmarks locks = new LockBenchmarks(run.sampler());
         List<Contender> contenders = RaftMembers.contenders(members);
-        run.measure("warm-up on one thread", () -> locks.warmUpWithOneClient(contenders));
-        run.measure(LockBenchmarks.MANY_KEYS, () -> locks.manyKeys(contenders));
+        run.warmUp(LockBenchmarks.FREE_KEYS, () -> locks.warmUpWithOneClient(contenders));
+        // the followers are JVMs too, and share the processors with their compilers
+        run.measure(LockBenchmarks.MANY_KEYS, () -> locks.manyKeys(contenders, new WarmUp(12, 8)));
         run.measure(Workload.SAME_KEY.title, () -> locks.sameKey(contenders));
     }
 
@@ -192,7 +218,7 @@ final class Suites {
             describe(run, raft, etcd);
             Contender ours = Contender.leasehold(raft.uri());
             List<Contender> keepingAlive = List.of(ours, Rivals.jetcdKeptAlive(etcd.uri()));
-            run.measureLocksInChildJvm(raft.uri());
+            measureLocks(run, raft.uri());
             run.measure("cold start", () -> processes.coldStart(List.of(ours, Rivals.jetcd(etcd.uri()))));
             run.measure("takeover", () -> processes.takeover(keepingAlive));
             run.measure(
@@ -208,11 +234,11 @@ final class Suites {
             describe(run, raft, etcd);
             LockBenchmarks.all(
                     run,
-                    List.of(
+                    new Lineup(List.of(
                             Contender.leasehold(raft.uri()),
                             Contender.leasehold(etcd.uri()).as("leasehold on etcd", Figure.Role.LIMIT),
                             Rivals.jetcd(etcd.uri()),
-                            Rivals.jetcdReusingLeases(etcd.uri())));
+                            Rivals.jetcdReusingLeases(etcd.uri()))));
             run.measure("restart of all members", () -> new ProcessBenchmarks(run.sampler()).raftRestarted(raft));
         }
     }

@@ -20,30 +20,60 @@ record WaiterBenchmarks(Sampler sampler) {
 
     private static final int WAITERS = 200;
 
-    private static final Duration COMPILING = Duration.ofSeconds(20);
+    private static final int WARM_UP_TURNS = 5_000;
+    private static final Duration SPAN_OF_PASS = Duration.ofMillis(500);
+
+    /** An interrupted call of Redisson may still get its lock, which the watchdog then keeps for ever. So its waiters must end by themselves. */
+    private static final Duration UNTIL_ALL_ARE_SERVED = Duration.ofSeconds(20);
+
+    private static final int CLIENTS_OF_BUSY_KEY = 8;
+    private static final Duration HOLD_OF_BUSY_KEY = Duration.ofMillis(20);
 
     /**
-     * Runs the code for queues and notifications, which free keys do not reach, until the JIT compiler is idle. Six threads share four clients, so some
-     * wait behind a thread of their own client. Returns no figures.
+     * Runs the code for queues and notifications, which free keys do not reach. Seven threads share four clients, so most wait behind a thread of their
+     * own client, and one is alone.
      */
-    List<Figure> warmUp(List<Contender> all) throws Exception {
-        Rounds rounds = new Rounds(4, new WarmUp(1, 1), 1);
-        return new LockBenchmarks(sampler).warmUp(rounds, waiting(all), COMPILING, (contender, clients, prefix) -> {
-            try (Contention contention = new Contention(clients, 6)) {
-                TimeUnit.SECONDS.sleep(1);
-                contention.finish();
+    static void warmUp(SuiteRun run, List<Contender> contenders) throws InterruptedException {
+        CountedWarmUp goal = new CountedWarmUp(WARM_UP_TURNS, run.warmUpLimits().waiters());
+        run.warmUp("waiters", () -> Rounds.repeatUntilWarm(run.sampler(), goal, 4, contenders, WaiterBenchmarks::pass));
+    }
+
+    private static long pass(Contender unused, List<LockClient> clients, String unusedKey) throws Exception {
+        try (Contention contention = new Contention(clients, 7)) {
+            long turns = contention.countFor(SPAN_OF_PASS).total();
+            contention.finish();
+            return turns;
+        }
+    }
+
+    /** Eight clients with two threads each want one key all the time, and hold it for 20 ms. Each grant counts, also one to the client that has just released the key. */
+    List<Figure> busyKey(List<Contender> all) throws Exception {
+        Duration span = sampler.pick(Duration.ofMillis(400), Duration.ofSeconds(2));
+        Rounds rounds = new Rounds(CLIENTS_OF_BUSY_KEY, WarmUp.NONE, 3);
+        return rounds.measure(sampler, waiting(all), (contender, clients, prefix) -> {
+            try (Contention contention = new Contention(clients, 2 * clients.size(), HOLD_OF_BUSY_KEY)) {
+                contention.awaitTurnOfEach(span.dividedBy(2));
+                long start = System.nanoTime();
+                HandOvers grants = contention.countFor(span);
+                double millisOfTurn = (System.nanoTime() - start) / 1e6 / Math.max(1, grants.total());
+                contention.finish(UNTIL_ALL_ARE_SERVED);
+                String work = Workload.BUSY_KEY.title;
+                return List.of(
+                        new Sample(work, "ops/s", 1e3 / millisOfTurn),
+                        new Sample(work + ": between two holders", "ms", millisOfTurn - HOLD_OF_BUSY_KEY.toMillis()),
+                        new Sample(work + ": fairness", "Jain index", grants.fairness()));
             }
-            return List.of();
         });
     }
 
     /** 200 threads of several clients wait for one key. Then each takes it once. */
     List<Figure> crowd(List<Contender> all) throws Exception {
-        return crowd(all, sampler.pick(Duration.ofMillis(500), Duration.ofMillis(1_500)));
+        int count = Contender.scheme(all.get(0).uri()).equals("jdbc") ? 5 : 3; // the rounds differ most there
+        return crowd(all, new WarmUp(1, 1), count, sampler.pick(Duration.ofMillis(500), Duration.ofMillis(1_500)));
     }
 
-    List<Figure> crowd(List<Contender> all, Duration longestRound) throws Exception {
-        Rounds rounds = new Rounds(sampler.pick(2, 8), new WarmUp(1, 1), 3);
+    List<Figure> crowd(List<Contender> all, WarmUp warmUp, int count, Duration longestRound) throws Exception {
+        Rounds rounds = new Rounds(sampler.pick(2, 8), warmUp, count);
         return rounds.measure(sampler, waiting(all), (contender, clients, prefix) -> {
             String key = LockBenchmarks.newKey();
             Held first = clients.get(0).acquire(key);
@@ -58,6 +88,9 @@ record WaiterBenchmarks(Sampler sampler) {
                 first.release();
                 callers.await(longestRound);
                 double perSecond = Math.max(1, grants.sum()) * 1e9 / (System.nanoTime() - start);
+                if (Contender.scheme(contender.uri()).equals("redis")) {
+                    callers.await(UNTIL_ALL_ARE_SERVED);
+                }
                 return List.of(new Sample(Workload.WAITERS.title, "hand-overs/s", perSecond));
             }
         });
@@ -70,7 +103,7 @@ record WaiterBenchmarks(Sampler sampler) {
     List<Figure> contendedKey(List<Contender> all) throws Exception {
         Duration span = sampler.pick(Duration.ofMillis(400), Duration.ofSeconds(2));
         int count = sampler.pick(4, 16);
-        return new Rounds(count, new WarmUp(1, 1), 3).measure(sampler, waiting(all), (contender, clients, prefix) -> {
+        return new Rounds(count, WarmUp.NONE, 3).measure(sampler, waiting(all), (contender, clients, prefix) -> {
             try (Contention contention = new Contention(clients, count)) {
                 contention.awaitTurnOfEach(span.multipliedBy(2));
                 long start = System.nanoTime();
@@ -132,7 +165,7 @@ record WaiterBenchmarks(Sampler sampler) {
         boolean pollsRarely =
                 List.of("dynamodb", "s3").contains(Contender.scheme(all.get(0).uri()));
         int count = sampler.pick(1, pollsRarely ? 2 : 8);
-        return new Rounds(2, new WarmUp(1, 1), 3).measure(sampler, waiting(all), (contender, clients, key) -> {
+        return new Rounds(2, WarmUp.NONE, 3).measure(sampler, waiting(all), (contender, clients, key) -> {
             Histogram nanos = handOvers(clients, key, count, Duration.ofMillis(60));
             return List.of(new Sample("hand-over to one waiter", "us", nanos.getValueAtPercentile(50) / 1e3));
         });

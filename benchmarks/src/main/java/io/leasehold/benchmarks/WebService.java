@@ -22,8 +22,8 @@ final class WebService {
     private static final int THREADS_EACH = 16;
     private static final int KEYS = 10_000;
 
-    /** On two cores, the JIT compiler takes one of them for about ten rounds. */
-    private static final WarmUp WARM_UP = new WarmUp(2, 6);
+    private static final int WARM_UP_LOCKS = 10_000;
+    private static final int LOCKS_OF_THREAD_IN_PASS = 10;
 
     private final Sampler sampler;
     private final Duration hold;
@@ -47,8 +47,30 @@ final class WebService {
         return found < 0 ? -found - 1 : found;
     }
 
+    /** Runs with two clients, because more threads would starve the compiler. Returns how the warm-up has ended. */
+    String warmUp(List<Contender> contenders, Duration limit) throws Exception {
+        return Rounds.repeatUntilWarm(sampler, new CountedWarmUp(WARM_UP_LOCKS, limit), 2, contenders, this::pass);
+    }
+
+    private long pass(Contender unused, List<LockClient> clients, String prefix) throws Exception {
+        int threads = clients.size() * THREADS_EACH;
+        try (Callers callers = new Callers(threads, thread -> {
+            SplittableRandom random = new SplittableRandom();
+            for (int i = 0; i < LOCKS_OF_THREAD_IN_PASS; i++) {
+                clients.get(thread % clients.size())
+                        .acquire(prefix + "-" + draw(random))
+                        .release();
+            }
+        })) {
+            callers.await(Duration.ofDays(1)); // the suite ends a warm-up that hangs
+        }
+        return (long) threads * LOCKS_OF_THREAD_IN_PASS;
+    }
+
     List<Figure> measure(List<Contender> all, int rounds) throws Exception {
-        return new Rounds(sampler.pick(2, CLIENTS), WARM_UP, rounds)
+        // a database also plans each statement several times on each new connection
+        int uncounted = Contender.scheme(all.get(0).uri()).equals("jdbc") ? 3 : 1;
+        return new Rounds(sampler.pick(2, CLIENTS), new WarmUp(uncounted, 1), rounds)
                 .measure(sampler, WaiterBenchmarks.waiting(all), this::round);
     }
 

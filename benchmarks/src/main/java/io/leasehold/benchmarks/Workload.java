@@ -9,7 +9,8 @@ enum Workload {
     NEW_KEY_32_THREADS("a new key, 32 threads"),
     REFUSED("a refused tryAcquire"),
     WAITERS("200 waiters"),
-    WEB_SERVICE("a web service");
+    WEB_SERVICE("a web service"),
+    BUSY_KEY("a busy key");
 
     final String title;
 

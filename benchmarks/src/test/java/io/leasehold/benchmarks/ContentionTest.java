@@ -30,6 +30,16 @@ class ContentionTest {
     }
 
     @Test
+    void holdsOf20MillisecondsLimitTheRateOfTheBusyKey() throws Exception {
+        List<Figure> figures =
+                new WaiterBenchmarks(new Sampler("test", true)).busyKey(List.of(Contender.leasehold("local:busy")));
+        assertThat(figures)
+                .extracting(Figure::work)
+                .containsExactly("a busy key", "a busy key: between two holders", "a busy key: fairness");
+        assertThat(figures.get(0).median()).isLessThan(60);
+    }
+
+    @Test
     void grantsCountOnlyFromTheFirstTurnOfTheSlowestClientUntilTheSpanEnds() throws Exception {
         Semaphore early = new Semaphore(1);
         Semaphore late = new Semaphore(0);

@@ -43,6 +43,16 @@ class LockBenchmarksTest {
         assertThat(holders.values()).isNotEmpty().containsOnly(List.of(1, 0));
     }
 
+    @Test
+    void aPassOfTheWarmUpCountsTheLocksThatItTakes() throws Exception {
+        Contender library = recording(0).get(0);
+        long counted = LockBenchmarks.passOfOneThread(
+                library, List.of(library.open(Rounds.TTL), library.open(Rounds.TTL)), "key");
+        assertThat(counted)
+                .isPositive()
+                .isEqualTo(holders.values().stream().mapToLong(List::size).sum());
+    }
+
     /** An acquire outlasts a round, so each round measures one, which is the first client's. */
     @Test
     void noRoundOfAnotherClientsKeyBeginsWithTheClientThatHadItLast() throws Exception {

@@ -9,11 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ReportTest {
 
@@ -84,7 +83,8 @@ class ReportTest {
                         Report.BEGIN,
                         "| [postgresql](#postgresql) | One, Two | 1.50 x | - | - | - | 0.50 x | - | - |",
                         Report.END + "\nMethod\n",
-                        "| the same key | us | 30 | 10 (3 x) | 20 (1.50 x) | 60 (0.50 x) |")
+                        "| the same key | us | 30 | 10 (3 x) | **20** | 60 (0.50 x) |")
+                .containsOnlyOnce("1.50 x")
                 .doesNotContain("an old table");
     }
 
@@ -130,17 +130,68 @@ class ReportTest {
         assertThat(page()).contains("* servers: 3 x etcd").doesNotContain("load average");
     }
 
-    @ParameterizedTest
-    @CsvSource({"40, 2.0 x faster", "120, 1.5 x slower", "96, ~1.2 x slower", "82, the same"})
-    void theTableOfTheReadmeSaysWhoIsFaster(double ofRival, String cell) {
-        String work = Workload.WAITERS.title;
-        Figure ours =
-                new Figure("redis-10ms", work, "leasehold", Role.OURS, "hand-overs/s", List.of(100.0, 80.0, 50.0));
-        Figure rival =
-                new Figure("redis-10ms", work, "rival", Role.RIVAL, "hand-overs/s", List.of(ofRival, ofRival, ofRival));
-        assertThat(Headline.table(List.of(new Run("redis-10ms", Map.of(), List.of(ours, rival))))
-                        .replaceAll(" +", " "))
-                .contains("| Serve 200 threads that wait for one key, over a network | " + cell + " | - |");
+    /** Leasehold's further set-up has the least value of each workload. */
+    private static Run runOf(String suite, String unit, Workload... workloads) {
+        List<Figure> figures = Stream.of(workloads)
+                .flatMap(work -> Stream.of(
+                        new Figure(suite, work.title, "leasehold", Role.OURS, unit, List.of(1_500.0)),
+                        new Figure(suite, work.title, "One 1.0", Role.RIVAL, unit, List.of(600.0)),
+                        new Figure(
+                                suite, work.title, "leasehold for speed: turns", Role.VARIANT, unit, List.of(300.0))))
+                .toList();
+        return new Run(suite, Map.of(), figures);
+    }
+
+    private static String headline(Run... runs) {
+        return Headline.table(List.of(runs)).replaceAll(" +", " ");
+    }
+
+    @Test
+    void aFurtherSetUpHasARowOfItsOwnAndIsNoPeer() throws IOException {
+        runOf("etcd", "us", Workload.SAME_KEY, Workload.NEW_KEY).write(results);
+        assertThat(page().replaceAll(" +", " "))
+                .containsSubsequence(
+                        "| [etcd](#etcd) | One | 2.50 x | 2.50 x | - |",
+                        "| etcd, for speed | the same | 0.50 x | 0.50 x | - |",
+                        "| the same key | us | 1,500 | 300 | **600** |");
+    }
+
+    @Test
+    void theTableOfTheReadmeHasTheDefaultSettingsBesideThePeer() {
+        assertThat(headline(runOf("redis", "us", Workload.UNSEEN_KEY), runOf("redis-10ms", "ops/s", Workload.BUSY_KEY)))
+                .hasLineCount(5)
+                .contains(
+                        "one machine, in ms | 1.5 (0.60) | - |",
+                        "20 ms each, over a network, in locks a second | 1,500 (600) | - |");
+    }
+
+    @Test
+    void theReadmeShowsTheWaitersIfASuiteLacksTheBusyKey() {
+        assertThat(headline(
+                        runOf("redis-10ms", "ops/s", Workload.BUSY_KEY, Workload.WAITERS),
+                        runOf("etcd-10ms", "ops/s", Workload.WAITERS)))
+                .contains(
+                        "| 200 threads wait for one key, over a network, in locks a second | 1,500 (600) | - | 1,500 (600) |");
+    }
+
+    @Test
+    void eachSuiteSaysWhereItsWarmUpFellShort() throws IOException {
+        Run old = runOf("zookeeper", "us", Workload.SAME_KEY);
+        old.write(results);
+        Map<String, String> setting = Map.of(
+                Run.TTL, "15 s", Run.WARM_UP + "permits", CountedWarmUp.COMPLETE, Run.WARM_UP + "waiters", "stopped");
+        new Run("etcd", setting, old.figures()).write(results);
+        assertThat(page())
+                .containsSubsequence("### etcd", "The warm-up with waiters stopped.", "### zookeeper", Run.UNCOUNTED)
+                .containsOnlyOnce(Run.UNCOUNTED)
+                .doesNotContain("permits");
+    }
+
+    @Test
+    void aRunOfFreeKeysNamesTheMethodOfTheFiguresThatItKeeps() {
+        Run mixed = new Run("etcd", Map.of(Run.TTL, "15 s"), List.of(sameKey("leasehold", Role.OURS, 30)))
+                .completedBy(runOf("etcd", "us", Workload.SAME_KEY, Workload.WAITERS));
+        assertThat(mixed.setting().values()).anyMatch(note -> note.endsWith(Run.UNCOUNTED));
     }
 
     @Test
