@@ -2,10 +2,12 @@ package io.leasehold.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseLostException;
 import io.leasehold.servers.PostgresLauncher;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.spring.Leased;
@@ -13,6 +15,9 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +33,7 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -81,6 +87,12 @@ class R2dbcTest {
                     .flatMap(balance -> save(id, balance + amount));
         }
 
+        @Leased(value = "anything", waitFor = "30s")
+        @Transactional
+        public Mono<Void> run(Function<Lease, Mono<Void>> work, Lease lease) {
+            return save(3, 1).then(work.apply(lease));
+        }
+
         Mono<Integer> balance(int id) {
             return database.sql("SELECT balance FROM account WHERE id = :id")
                     .bind("id", id)
@@ -101,7 +113,7 @@ class R2dbcTest {
         server = new PostgresLauncher(directory).start();
         new JdbcTemplate(new DriverManagerDataSource(server.uri())).execute("""
                 CREATE TABLE account (id INT PRIMARY KEY, balance INT, token VARCHAR(41) NOT NULL DEFAULT '');
-                INSERT INTO account VALUES (1, 0), (2, 0)""");
+                INSERT INTO account VALUES (1, 0), (2, 0), (3, 0)""");
     }
 
     @AfterAll
@@ -125,6 +137,44 @@ class R2dbcTest {
 
             assertThat(new Accounts(database).balance(1).block(MAX_WAIT)).isEqualTo(40);
         }));
+    }
+
+    @Test
+    void aLossCancelsTheWorkAndRollsItBack() {
+        application.run(context -> {
+            Mono<Void> call =
+                    context.getBean(Accounts.class).run(lease -> lose(lease).then(Mono.never()), null);
+            assertThatThrownBy(() -> call.block(MAX_WAIT)).isInstanceOf(LeaseLostException.class);
+            assertRolledBackWithoutALeak();
+        });
+    }
+
+    @Test
+    void aLossDuringAnInnerTransactionLeavesNoConnectionBehind() {
+        TransactionalOperator inner = TransactionalOperator.create(
+                transactions, new DefaultTransactionDefinition(DefaultTransactionDefinition.PROPAGATION_REQUIRES_NEW));
+        CompletableFuture<Void> innerWork = new CompletableFuture<>();
+        application.run(context -> {
+            Mono<Void> call = context.getBean(Accounts.class)
+                    .run(lease -> inner.transactional(lose(lease).then(Mono.fromFuture(innerWork))), null);
+            assertThatThrownBy(() -> call.block(MAX_WAIT)).isInstanceOf(LeaseLostException.class);
+            assertThat(innerWork.complete(null)).as("the inner work goes on").isTrue();
+            assertRolledBackWithoutALeak();
+        });
+    }
+
+    private static Mono<Void> lose(Lease lease) {
+        return Mono.fromRunnable(() -> lease.holdAtMostFor(Duration.ofMillis(100)));
+    }
+
+    private void assertRolledBackWithoutALeak() {
+        JdbcTemplate sql = new JdbcTemplate(new DriverManagerDataSource(server.uri()));
+        await().atMost(MAX_WAIT)
+                .until(
+                        () -> sql.queryForList(
+                                "SELECT pid FROM pg_stat_activity WHERE application_name = 'r2dbc-postgresql'"),
+                        List::isEmpty);
+        assertThat(new Accounts(database).balance(3).block(MAX_WAIT)).isZero();
     }
 
     @Test

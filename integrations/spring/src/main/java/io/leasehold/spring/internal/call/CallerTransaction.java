@@ -125,6 +125,9 @@ final class CallerTransaction implements TransactionSynchronization {
 
     private synchronized void setSuspended(boolean suspended) {
         isSuspended = suspended;
+        if (needed != null) {
+            needed.noteSuspended(this, suspended);
+        }
         hasSignOfLife = true;
         if (kept != null && timer == null) {
             startTimer();

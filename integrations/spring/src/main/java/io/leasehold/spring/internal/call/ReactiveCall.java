@@ -235,20 +235,25 @@ final class ReactiveCall {
                             refusal -> Mono.fromRunnable(() -> onRefusal.accept(refusal)))
                     .flatMapMany(holding -> {
                         Flux<Object> work = proceed(new Own(holding.lease(), Optional.of(holding)));
-                        return method.mayBeInterrupted() ? untilLoss(work, holding.lease()) : work;
+                        return method.mayBeInterrupted() ? untilLoss(work, holding) : work;
                     });
         }
 
-        /** The loss is a value and no error, because takeUntilOther passes an error on without cancelling the work. */
-        private Flux<Object> untilLoss(Flux<Object> work, Lease lease) {
+        /**
+         * Cancels the work at a loss, and fails. But Spring never ends a transaction that is cancelled while it is suspended, so that work goes on until its
+         * commit is refused. {@code takeUntilOther} cancels for a value, and not for an error.
+         */
+        private Flux<Object> untilLoss(Flux<Object> work, Holding holding) {
+            Lease lease = holding.lease();
             AtomicReference<@Nullable LossReason> lost = new AtomicReference<>();
-            CompletableFuture<LossReason> ended = lease.ended().toCompletableFuture();
-            Mono<LossReason> loss = Mono.fromCompletionStage(ended.copy())
-                    .filter(reason -> reason != LossReason.RESIGNED)
-                    .switchIfEmpty(Mono.never())
-                    .doOnNext(lost::set);
             Mono<Object> failure = Mono.defer(() -> Mono.justOrEmpty(lost.get()))
                     .flatMap(reason -> Mono.error(LeasedInterceptor.explained(lease, reason)));
+            Mono<Object> loss = Mono.fromCompletionStage(
+                            lease.ended().toCompletableFuture().copy())
+                    .filter(reason -> reason != LossReason.RESIGNED)
+                    .switchIfEmpty(Mono.never())
+                    .doOnNext(lost::set)
+                    .flatMap(reason -> holding.hasSuspendedTransaction() ? failure : Mono.just(reason));
             return work.takeUntilOther(loss).concatWith(failure);
         }
 

@@ -4,7 +4,9 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseLostException;
 import io.leasehold.spring.Leased;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +17,7 @@ public final class Holding {
     private static final Logger LOG = LoggerFactory.getLogger(Leased.class);
 
     private final Lease lease;
+    private final Set<Object> suspendedTransactions = ConcurrentHashMap.newKeySet();
     private final Runnable onClosed;
     private final AtomicInteger users = new AtomicInteger(1);
     private volatile boolean isAtCheck;
@@ -92,5 +95,18 @@ public final class Holding {
                 LOG.debug("the minimum hold of {} cannot be changed", lease.fence(), e);
             }
         }
+    }
+
+    /** Notes whether an inner transaction has suspended a reactive transaction that needs this lease. */
+    public void noteSuspended(Object transaction, boolean isSuspended) {
+        if (isSuspended) {
+            suspendedTransactions.add(transaction);
+        } else {
+            suspendedTransactions.remove(transaction);
+        }
+    }
+
+    public boolean hasSuspendedTransaction() {
+        return !suspendedTransactions.isEmpty();
     }
 }
