@@ -74,7 +74,11 @@ class FencingDrillsTest {
                 public void serve(long order) { bean(Shipping.class).ship(order); work.finish(order); }
                 """);
         DriverManagerDataSource database = orders();
-        var properties = Map.of("leasehold.fenced-transactions", "true", "spring.datasource.url", database.getUrl());
+        var properties = Map.of(
+                "leasehold.fenced-transactions",
+                PageCode.property("fence-writes", "leasehold.fenced-transactions"),
+                "spring.datasource.url",
+                database.getUrl());
         new Drill(code, directory, database, properties, bootsSql()).runFencedWrites();
     }
 
@@ -103,7 +107,7 @@ class FencingDrillsTest {
         Files.createFile(directory.resolve("orders"));
         PageCode code = PageCode.of("single-writer", "openOrders")
                 .replacing("fence -> (.*)\\);", "fence -> { work.beginIgnoringInterrupt(); return $1; });")
-                .replacing("writeString\\(file, order", "$0, StandardOpenOption.APPEND")
+                .replacing("CREATE|APPEND", "StandardOpenOption.$0")
                 .with("""
                 final FencingGate gate = given(FencingGate.class);
                 final SingleWriter writer = closedAtShutdown(openOrders(gate));

@@ -1,6 +1,8 @@
 package io.leasehold.repository;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -98,7 +100,7 @@ class FencingExamplesTest {
     }
 
     void store(SingleWriter writer, FencingGate gate, Path file, String order) throws Exception {
-        writer.write(fence -> gate.write(fence, () -> Files.writeString(file, order)));
+        writer.write(fence -> gate.write(fence, () -> Files.writeString(file, order, CREATE, APPEND)));
     }
 
     @Test

@@ -104,7 +104,8 @@ class JobDrillsTest {
     @Test
     void quarkus() throws Exception {
         drill(PageCode.of("quarkus-and-micronaut", "class ReportJob")
-                .replacing("@Startup|@Singleton|@Observes|@Scheduled.*|System.out.*", "")
+                .replacing("@Scheduled.*ConcurrentExecution.SKIP.*", "")
+                .replacing("@Startup|@Singleton|@Observes|System.out.*", "")
                 .replacing("Thread.sleep.*", "Page.report();")
                 .with("""
                 record ShutdownEvent() {}

@@ -58,7 +58,7 @@ class ListenerDrillsTest {
 
     @Test
     void aListenerOnTheLeaderOnKafka() throws Exception {
-        drillOnKafka("payments", PageCode.of(PAGE, "record PaymentListener", "@LeaderOnly"));
+        drillOnKafka("payments", PageCode.of(PAGE, "class PaymentListener", "@LeaderOnly"));
     }
 
     /** Uses the partitions in turn, so that two messages for an order reach different consumers. */
@@ -73,7 +73,7 @@ class ListenerDrillsTest {
                 "spring.kafka.consumer.heartbeat-interval",
                 "200ms",
                 "spring.kafka.listener.immediate-stop",
-                topic.equals("payments"));
+                topic.equals("payments") ? PageCode.property(PAGE, "spring.kafka.listener.immediate-stop") : "false");
         try (KafkaProducer<String, String> producer = new KafkaProducer<>(
                 Map.of("bootstrap.servers", kafka.getBrokersAsString()),
                 new StringSerializer(),
@@ -100,7 +100,7 @@ class ListenerDrillsTest {
     void aListenerOnTheLeaderOnJms() throws Exception {
         drillOnJms(
                 "payments",
-                PageCode.of(PAGE, "record PaymentListener", "@LeaderOnly", "class LeaderContainers")
+                PageCode.of(PAGE, "class PaymentListener", "@LeaderOnly", "class LeaderContainers")
                         .replacing("@KafkaListener.*", PageCode.inline(PAGE, "@JmsListener(id"))
                         .replacing("KafkaListenerEndpointRegistry", "JmsListenerEndpointRegistry"));
     }

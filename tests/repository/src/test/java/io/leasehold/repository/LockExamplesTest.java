@@ -45,7 +45,8 @@ class LockExamplesTest {
     }
 
     CompletableFuture<Void> shipAsync(long orderId, Duration maxWait) {
-        return leases.acquireAsync("order/" + orderId, maxWait).thenAccept(lease -> {
+        LeaseSpec spec = LeaseSpec.of("order/" + orderId).shortLived();
+        return leases.acquireAsync(spec, maxWait).thenAccept(lease -> {
             try (lease) {
                 loadAndShip(orderId, lease.fence());
             }

@@ -69,6 +69,16 @@ record PageCode(String source) {
                 .orElseThrow(() -> new AssertionError(howTo + " does not mention " + start));
     }
 
+    /** Returns the first value that a how-to gives a property. */
+    static String property(String howTo, String name) {
+        return Pattern.compile(Pattern.quote(name) + "=(\\w+)")
+                .matcher(textOf(howTo))
+                .results()
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(howTo + " does not set " + name))
+                .group(1);
+    }
+
     private static String textOf(String howTo) {
         return ManualTable.page("how-to/" + howTo + ".md");
     }

@@ -5,9 +5,15 @@ import org.springframework.stereotype.Component;
 
 /** Listens only after {@link PaymentsOnTheLeader} has started it. */
 @Component
-record PaymentListener(Shop shop) {
+class PaymentListener {
+    private final Shop shop;
+
+    PaymentListener(Shop shop) {
+        this.shop = shop;
+    }
+
     @KafkaListener(id = "payments", idIsGroup = false, autoStartup = "false", topics = "payments")
-    void onPayment(String payment) {
+    public void onPayment(String payment) {
         shop.book(payment);
     }
 }
