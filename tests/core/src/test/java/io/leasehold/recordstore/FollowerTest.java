@@ -84,7 +84,7 @@ class FollowerTest {
         pushing.push();
         pushing.changes.wrote(() -> bench.store.decoded(KEY, overtaken));
         bench.store.callsSinceLast();
-        granted(bench.acquire(waiter, request("b", 1)));
+        granted(bench.acquire(waiter, request("b", 2)));
         assertThat(bench.store.callsSinceLast()).isEqualTo("0 reads, 1 writes");
     }
 
