@@ -209,6 +209,8 @@ final class BareDrivers {
 
     /** Opens a pool with as many connections as Leasehold uses. */
     static HikariDataSource sqlPool(String uri) {
+        // By default, each round would begin with a ping, because the pool is idle during the rounds of the others.
+        System.setProperty("com.zaxxer.hikari.aliveBypassWindowMs", "60000");
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(uri);
         config.setMaximumPoolSize(16);
