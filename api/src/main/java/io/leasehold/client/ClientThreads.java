@@ -81,9 +81,23 @@ final class ClientThreads implements AutoCloseable {
         releases = Objects.requireNonNullElse(requestExecutor, ownReleases);
         // another clock may jump, and so cannot tell that an executor is late
         backsUpExecutor = requestExecutor != null && clock.equals(LeaseClock.system());
-        completions = Objects.requireNonNullElse(requestExecutor, ownCallbacks);
+        completions = orCallerOnceClosed(Objects.requireNonNullElse(requestExecutor, ownCallbacks));
         callbacks = Objects.requireNonNullElse(callbackExecutor, ownCallbacks);
         this.listeners = new CopyOnWriteArrayList<>(listeners);
+    }
+
+    /** The close may overtake a call. No timer offers its task again then, and its future would never complete. */
+    private Executor orCallerOnceClosed(Executor executor) {
+        return task -> {
+            try {
+                executor.execute(task);
+            } catch (RejectedExecutionException e) {
+                if (!ownCallbacks.isShutdown()) {
+                    throw e;
+                }
+                task.run();
+            }
+        };
     }
 
     private static ThreadPoolExecutor pool(int most, String prefix) {

@@ -88,7 +88,7 @@ class SlowCallbacksTest {
     void close() {
         endOfTest.complete(null);
         clients.forEach(LeaseClient::close);
-        oneThread.shutdownNow();
+        oneThread.shutdown(); // its queue may still hold the task that tells an election of the close
     }
 
     private static void lose(Lease lease) {
