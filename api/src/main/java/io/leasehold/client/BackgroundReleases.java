@@ -49,7 +49,7 @@ final class BackgroundReleases {
     }
 
     private void tell(Release release, Runnable completion) {
-        threads.complete(() -> {
+        threads.completeUnlessClosed(() -> {
             open.remove(release);
             completion.run();
         });

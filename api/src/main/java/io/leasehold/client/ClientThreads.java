@@ -56,6 +56,7 @@ final class ClientThreads implements AutoCloseable {
     private final Executor requests;
     private final Executor releases;
     private final Executor heartbeats;
+    private final Executor completionsWhileOpen;
     private final Executor completions;
     private final Executor callbacks;
     private final boolean backsUpExecutor;
@@ -81,7 +82,8 @@ final class ClientThreads implements AutoCloseable {
         releases = Objects.requireNonNullElse(requestExecutor, ownReleases);
         // another clock may jump, and so cannot tell that an executor is late
         backsUpExecutor = requestExecutor != null && clock.equals(LeaseClock.system());
-        completions = orCallerOnceClosed(Objects.requireNonNullElse(requestExecutor, ownCallbacks));
+        completionsWhileOpen = Objects.requireNonNullElse(requestExecutor, ownCallbacks);
+        completions = orCallerOnceClosed(completionsWhileOpen);
         callbacks = Objects.requireNonNullElse(callbackExecutor, ownCallbacks);
         this.listeners = new CopyOnWriteArrayList<>(listeners);
     }
@@ -189,6 +191,14 @@ final class ClientThreads implements AutoCloseable {
     /** Completes a future of the application's, never on a thread that other callbacks may block. */
     void complete(Runnable task) {
         offer(completions, marked(task));
+    }
+
+    /**
+     * As {@link #complete}, for a future that the close ends by itself. The task never falls back on the calling thread, which the close may
+     * have interrupted.
+     */
+    void completeUnlessClosed(Runnable task) {
+        offer(completionsWhileOpen, marked(task));
     }
 
     /**
