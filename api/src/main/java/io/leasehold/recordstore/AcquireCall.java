@@ -126,7 +126,12 @@ final class AcquireCall extends CasLoop<AcquireResult> {
         if (names(record) && store.showsUnconfirmedWrites(key)) {
             return request.withTurn(Turn.CONFIRM);
         }
-        return request.turn() == Turn.JOIN && refusals() >= mostJoins() ? request.withTurn(Turn.NONE) : request;
+        return request.turn() == Turn.JOIN && stopsJoining() ? request.withTurn(Turn.NONE) : request;
+    }
+
+    /** A call that tried until its time ran out would report an outage, although the store has answered every request. */
+    private boolean stopsJoining() {
+        return refusals() >= mostJoins() || (refusals() > 0 && hasUsedHalfItsTime());
     }
 
     private long mostJoins() {

@@ -343,6 +343,10 @@ abstract class CasLoop<R> {
         return instead;
     }
 
+    final boolean hasUsedHalfItsTime() {
+        return deadline.elapsed().compareTo(deadline.timeout().dividedBy(2)) > 0;
+    }
+
     final Duration timeLeft() {
         Duration left = deadline.left();
         if (left.isZero()) {

@@ -3,10 +3,12 @@ package io.leasehold.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Lease;
+import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.simulation.Scenario.Notifies;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -98,6 +100,36 @@ class CrowdTest {
             assertThat(lease.join().isHeld()).isTrue();
         });
         return world;
+    }
+
+    /** The record changes within each round trip of the distant callers, so they lose every race for a place. */
+    @Test
+    void aDistantCallerThatCannotJoinIsToldOfTheHolderAndNotOfAnOutage() {
+        Scenario scenario = new Scenario();
+        scenario.clients = 8;
+        scenario.work = 0.005;
+        scenario.pause = 0;
+        scenario.refusalsShowRecord = false;
+        World world = World.of(scenario);
+        List<CompletableFuture<Lease>> calls = new ArrayList<>();
+        world.play(() -> {
+            world.startApplications();
+            world.time.pass(1);
+            for (int seconds = 1; seconds <= 10; seconds++) {
+                Machine machine = new Machine(world.time, "far-" + seconds, 0.2, 1, 0);
+                Node far = new Node(world, machine, builder -> builder);
+                calls.add(far.client.acquireAsync(World.KEY, Duration.ofSeconds(seconds)));
+            }
+            world.time.pass(13);
+        });
+
+        assertThat(world.failures).isEmpty();
+        assertThat(calls)
+                .hasSize(10)
+                .allSatisfy(call -> assertThat(call)
+                        .failsWithin(Duration.ZERO)
+                        .withThrowableThat()
+                        .withCauseInstanceOf(LeaseHeldByOtherException.class));
     }
 
     /** Random seeds have such crowds too seldom, so these mutants meet them here. */
