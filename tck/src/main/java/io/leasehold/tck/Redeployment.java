@@ -53,7 +53,7 @@ public final class Redeployment {
             ended.add(deploy(arguments[0]));
         }
         KitTime.real().passUntil(SOON, () -> left(ended) <= KEPT_BY_THE_JDK);
-        System.out.println(left(ended));
+        OtherProcess.reply(System.out, Long.toString(left(ended)));
     }
 
     private static long left(List<WeakReference<ClassLoader>> ended) {

@@ -7,6 +7,7 @@ import io.leasehold.LeaseSpec;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,6 +28,9 @@ import java.util.concurrent.TimeUnit;
 public final class OtherProcess implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** Precedes each answer, because the JVM's own warnings and an agent's messages go to the standard output too. */
+    private static final String ANSWER_MARK = "leasehold-tck-answer:";
 
     private final Process process;
     private final PrintWriter commands;
@@ -65,11 +69,31 @@ public final class OtherProcess implements AutoCloseable {
 
     /** Waits for the next answer. */
     public String answer() {
-        String line = Unchecked.call(answers::readLine);
-        if (line == null || line.startsWith("error")) {
-            throw new AssertionError("the other JVM ended or failed; its errors are above. It answers: " + line);
+        String line = Unchecked.call(this::readAnswer);
+        if (line.startsWith("error")) {
+            throw new AssertionError("the other JVM failed; its errors are above. It answers: " + line);
         }
         return line;
+    }
+
+    /** Passes all other output on to this JVM's standard error. */
+    private String readAnswer() throws IOException {
+        for (String line = answers.readLine(); line != null; line = answers.readLine()) {
+            int mark = line.indexOf(ANSWER_MARK);
+            if (mark != 0) {
+                System.err.println(mark < 0 ? line : line.substring(0, mark));
+            }
+            if (mark >= 0) {
+                return line.substring(mark + ANSWER_MARK.length());
+            }
+        }
+        throw new AssertionError("the other JVM ended without an answer; its errors are above");
+    }
+
+    /** Runs in the other JVM, and gives what {@link #answer} returns. */
+    public static void reply(PrintStream standardOutput, String answer) {
+        standardOutput.print(ANSWER_MARK + answer + "\n"); // one write, so that no warning comes before the line's end
+        standardOutput.flush();
     }
 
     public String ask(String... words) {
@@ -116,10 +140,12 @@ public final class OtherProcess implements AutoCloseable {
      */
     public static void main(String[] arguments) throws IOException {
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        PrintStream standardOutput = System.out;
+        System.setOut(System.err); // a provider's log would fill the pipe while nobody waits for an answer
         Map<String, Lease> leases = new HashMap<>();
         try (LeaseClient client = LeaseClient.open(arguments[0])) {
             for (String line = commands.readLine(); line != null; line = commands.readLine()) {
-                System.out.println(answerTo(line.split("\t", -1), client, leases));
+                reply(standardOutput, answerTo(line.split("\t", -1), client, leases));
             }
         }
     }
