@@ -38,6 +38,7 @@ class AbandonedRequestsTest {
                 "postgresql | lock table leasehold | select count(*) from pg_stat_activity where wait_event_type = 'Lock'",
                 "mariadb | update leasehold set written = 1 | select count(*) from information_schema.processlist where info like 'update%'"
             })
+    @SuppressWarnings("try") // the client closes while the lock is still there
     void r10_13_noStatementStaysBehindALock(String product, String lock, String countBlocked) throws Exception {
         try (SqlServer server =
                         product.equals("mariadb") ? SqlServer.mariaDb(directory) : SqlServer.postgres(directory);
@@ -52,6 +53,15 @@ class AbandonedRequestsTest {
             await().until(() -> !server.run(countBlocked).equals("0"));
 
             assertThatThrownBy(call::join).hasCauseInstanceOf(LeaseException.class);
+
+            // The client goes on releasing the attempt for minutes (rule 10.6), each time with a new statement.
+            String countAbandoned = countBlocked
+                    + (product.equals("mariadb") ? " and time >= 5" : " and query_start <= now() - interval '5 s'");
+            await().atMost(Duration.ofSeconds(25))
+                    .during(Duration.ofSeconds(15))
+                    .until(() -> server.run(countAbandoned).equals("0"));
+
+            client.close();
             await().atMost(Duration.ofSeconds(25))
                     .during(Duration.ofSeconds(2))
                     .until(() -> server.run(countBlocked).equals("0"));
