@@ -518,6 +518,19 @@ class RequestRunnerTest {
     }
 
     @Test
+    void onlyEightConnectionsOfABurstStayForAMinute() throws Exception {
+        overConnections(20);
+        burst(15);
+        assertThat(open).hasSize(15);
+        skip(RequestRunner.MAX_IDLE);
+        call();
+        await().until(() -> open.size() == 8);
+        skip(Duration.ofSeconds(30));
+        call();
+        await().during(Duration.ofMillis(200)).until(() -> open.size() == 8);
+    }
+
+    @Test
     void spareConnectionsThatHaveDiedCostOnePing() throws Exception {
         overConnections(8);
         burst(3);
