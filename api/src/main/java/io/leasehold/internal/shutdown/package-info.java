@@ -1,4 +1,4 @@
-/** How the recipes and the integration with Spring close beside application code that never returns. Applications have no use for it. */
+/** How the recipes and the integration with Spring end at a shutdown, also beside application code that never returns. Applications have no use for it. */
 @NullMarked
 package io.leasehold.internal.shutdown;
 

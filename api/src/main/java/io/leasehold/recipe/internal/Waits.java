@@ -5,6 +5,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.shutdown.RecipeWait;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -44,7 +45,8 @@ public final class Waits {
     public static <T> T retrying(LeaseClient client, Deadline wait, Step<T> step) throws InterruptedException {
         Backoff backoff = newBackoff();
         while (true) {
-            try {
+            RecipeWait running = RecipeWait.begin(client, () -> {});
+            try (running) {
                 return step.run();
             } catch (RuntimeException e) {
                 await(timer(client, pauseAfter(e, wait, backoff)));
