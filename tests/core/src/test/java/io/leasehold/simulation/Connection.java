@@ -58,7 +58,10 @@ final class Connection implements RecordStore {
         Duration age = scenario.hasAges
                 ? life.age(row.epoch(), Math.max(row.writtenMicros(), server.agesFromMicros()))
                 : Duration.ZERO;
-        return new Stored(row.record(), row.versionWithNote(), age);
+        Stored stored = new Stored(row.record(), row.versionWithNote(), age);
+        long restart =
+                scenario.restartsAges ? server.agesFromMicros() : life.now().start();
+        return row.writtenMicros() < restart ? stored.withPartialAge() : stored;
     }
 
     @Override

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A process has ended during its minimum hold, and a new one wants the key. The store tells no ages, as etcd. */
+/** A process has ended during its minimum hold, and a new one wants the key. Unless a test says otherwise, the store tells no ages, as etcd. */
 class FinishedHoldTest {
 
     private static final double TTL = 15;
@@ -157,6 +157,66 @@ class FinishedHoldTest {
                     .filteredOn(CompletableFuture::isCompletedExceptionally)
                     .hasSize(1);
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void r17_2_aRestartOfTheServerDoesNotBeginAHoldAgain(Way way) {
+        play(() -> {
+            leaveHoldAndRestartHalfway(way);
+            world.time.pass(HOLD.toSeconds() / 2.0 - 2);
+            requireRefusedAtOnce(() -> way.acquire(newClient(), Duration.ZERO));
+            world.time.pass(3);
+            assertThat(secondsOf(() -> way.acquire(newClient(), Duration.ZERO))).isLessThan(1);
+        });
+    }
+
+    @Test
+    void r17_2_aSpecWithoutAHoldCountsFromTheRestartWhateverItsClockSays() {
+        play(() -> {
+            leaveHoldAndRestartHalfway(Way.KEY);
+            world.time.pass(HOLD.toSeconds() - 2);
+            LeaseSpec plain = SPEC.minimumHold(Duration.ZERO);
+            requireRefusedAtOnce(() -> clientAheadBy(7_200).acquire(plain, Duration.ZERO));
+            world.time.pass(4);
+            assertThat(newClient().tryAcquire(plain)).isPresent();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void r17_2_aFastClockEndsNoHoldWhoseAgeTheStoreKnows(Way way) {
+        world.scenario.hasAges = true;
+        play(() -> {
+            leaveHold(way);
+            world.time.pass(TTL + 2);
+            LeaseClient ahead = clientAheadBy(3_600);
+            for (int maxWait : new int[] {0, 2, 60}) {
+                assertThatThrownBy(() -> way.acquire(ahead, Duration.ofSeconds(maxWait)))
+                        .isInstanceOf(LeaseHeldByOtherException.class);
+            }
+        });
+    }
+
+    @Test
+    void r17_2_aWaiterOnTheNextServerDoesNotBeginAHoldAgain() {
+        world.scenario.hasAges = true;
+        world.scenario.hasEpochs = true;
+        play(() -> {
+            leaveFinishedHold(Way.KEY);
+            world.server.restart(1, 0);
+            world.time.pass(2);
+            assertThat(secondsOf(() -> newClient().acquire(SPEC, Duration.ofSeconds(2))))
+                    .isBetween(TTL, TTL + 1);
+        });
+    }
+
+    private void leaveHoldAndRestartHalfway(Way way) throws Exception {
+        world.scenario.hasAges = true;
+        world.scenario.restartsAges = true;
+        leaveHold(way);
+        world.time.pass(HOLD.toSeconds() / 2.0);
+        world.server.restart(1, 0);
     }
 
     private void leaveFinishedHold(Way way) throws Exception {

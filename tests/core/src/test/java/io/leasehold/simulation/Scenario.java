@@ -38,6 +38,9 @@ final class Scenario {
     boolean forgetsKeys = true;
     boolean refusalsShowRecord = true;
 
+    /** Whether the server counts the ages of older records from its restart, and says so. As Raft. */
+    boolean restartsAges;
+
     /** Whether the store compares the record of the cleanup together with a first grant. */
     boolean canCreate;
 
@@ -133,6 +136,7 @@ final class Scenario {
         ttl = slowestRoundTrip > 0.01 ? chance.among(15, 15, 60) : chance.among(3, 6, 15, 60);
         lockDelay = chance.of(0.2) ? ttl * chance.among(0.1, 0.7, 2) : 0;
         minimumHold = chance.of(0.15) ? 1 : 0;
+        restartsAges = hasAges && !hasEpochs && minimumHold > 0;
         variesSpecs = chance.of(0.4);
         work = chance.among(0.005, 0.005, 0.05, 0.05, 0.5, ttl / 3, ttl, 2 * ttl);
         timeouts = Stream.generate(() -> chance.among(0, 0.05, 0.25, 1, 3, ttl, FOREVER, FOREVER, FOREVER))

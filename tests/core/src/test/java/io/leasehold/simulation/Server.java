@@ -263,7 +263,11 @@ final class Server {
 
     /** The server is down for a while, and comes back without the writes of the last {@code lost} seconds. Returns the keys that went back. */
     Set<String> restart(double down, double lost) {
-        epoch++;
+        if (world.scenario.restartsAges) {
+            agesFromMicros = micros() + (long) (down * 1e6);
+        } else {
+            epoch++;
+        }
         return goDown(down, lost);
     }
 

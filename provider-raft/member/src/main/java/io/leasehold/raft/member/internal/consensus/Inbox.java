@@ -4,6 +4,7 @@ import io.leasehold.raft.protocol.Letter;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -91,12 +92,23 @@ public final class Inbox {
     private synchronized CompletableFuture<? extends MessageLite> append(AppendEntriesRequestProto request)
             throws IOException {
         admission.requireMayAppend(request);
+        noteMissedEntries(request);
         var answer = server.appendEntriesAsync(committingOnlyWhatMatches(request));
         var inOrder = appended.thenCompose(stored -> answer);
         appended = inOrder.exceptionallyCompose(failure -> consensus.dead().isPresent()
                 ? CompletableFuture.failedFuture(failure)
                 : CompletableFuture.completedFuture(null));
         return inOrder;
+    }
+
+    /** A follower that keeps up gets each entry at the latest with the news of its commit. If the group is further, this one catches up. */
+    private void noteMissedEntries(AppendEntriesRequestProto request) {
+        long next = division.getRaftLog().getNextIndex() + request.getEntriesCount();
+        for (CommitInfoProto member : request.getCommitInfosList()) {
+            if (member.getCommitIndex() >= next) {
+                consensus.state().catchesUpTo(member.getCommitIndex());
+            }
+        }
     }
 
     /**

@@ -58,6 +58,9 @@ public final class RatisStateMachine extends BaseStateMachine {
     private volatile @Nullable File openSegment;
     private long reported = RaftLog.INVALID_LOG_INDEX;
 
+    /** The entries up to this index may be much older than the moment at which this member applies them. */
+    private final AtomicLong lastLateIndex = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
+
     /** The answers to an entry. They stay in this process, where the leader waits for them. */
     record Answers(List<Answer> answers) implements Message {
         @Override
@@ -156,7 +159,7 @@ public final class RatisStateMachine extends BaseStateMachine {
         }
         try {
             Answers answers = new Answers(StoredLog.commands(logged).stream()
-                    .map(command -> apply(command, logged.getTerm()))
+                    .map(command -> apply(command, logged))
                     .toList());
             updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
             bytesSinceSnapshot.addAndGet(
@@ -168,9 +171,16 @@ public final class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    private Answer apply(Command command, long raftTerm) {
-        Answer answer = table.apply(command);
-        return command.hasEnlist() ? answer.toBuilder().setRaftTerm(raftTerm).build() : answer;
+    private Answer apply(Command command, LogEntryProto logged) {
+        Answer answer = table.apply(command, logged.getIndex() <= lastLateIndex.get());
+        return command.hasEnlist()
+                ? answer.toBuilder().setRaftTerm(logged.getTerm()).build()
+                : answer;
+    }
+
+    /** Notes that this member replays its log up to that index, or has missed the entries up to it. */
+    void catchesUpTo(long index) {
+        lastLateIndex.accumulateAndGet(index, Math::max);
     }
 
     /**

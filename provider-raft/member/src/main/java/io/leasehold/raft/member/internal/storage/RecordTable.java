@@ -81,10 +81,16 @@ public final class RecordTable {
      * @param version the revision of the write
      * @param ttlMillis after how long without another write watchers are notified; 0 for never
      * @param appliedNanos when this member applied the write, which is later than the write itself
+     * @param isLate whether that may have been much later: from a snapshot, in a replay or while catching up
      */
-    public record Value(long version, ByteString record, long ttlMillis, boolean hasExpired, long appliedNanos) {
+    public record Value(
+            long version, ByteString record, long ttlMillis, boolean hasExpired, long appliedNanos, boolean isLate) {
 
         public Stored stored(String key, long now) {
+            return forSnapshot(key, now).setPartialAge(isLate).build();
+        }
+
+        private Stored.Builder forSnapshot(String key, long now) {
             long ageMillis = TimeUnit.NANOSECONDS.toMillis(now - appliedNanos);
             return Stored.newBuilder()
                     .setKey(key)
@@ -92,8 +98,7 @@ public final class RecordTable {
                     .setRecord(record)
                     .setTtlMs(ttlMillis)
                     .setExpired(hasExpired)
-                    .setAgeMs(hasExpired ? Math.max(ageMillis, ttlMillis) : ageMillis)
-                    .build();
+                    .setAgeMs(hasExpired ? Math.max(ageMillis, ttlMillis) : ageMillis);
         }
     }
 
@@ -130,15 +135,21 @@ public final class RecordTable {
         listeners.add(listener);
     }
 
+    /** Carries out a command that the group has just committed. */
+    public Answer apply(Command command) {
+        return apply(command, false);
+    }
+
     /**
      * Carries out a command.
      *
+     * @param isLate whether the group may have committed it long ago
      * @throws IllegalStateException if this version does not know the command; the member must stop then, or it would compute something else
      *     than the others
      */
-    public Answer apply(Command command) {
+    public Answer apply(Command command, boolean isLate) {
         return switch (command.getKindCase()) {
-            case PUT -> put(command.getPut());
+            case PUT -> put(command.getPut(), isLate);
             case DELETE -> delete(command.getDelete());
             case READ -> read(command.getRead().getKeysList());
             case LIST -> list(command.getList());
@@ -157,13 +168,14 @@ public final class RecordTable {
         return present == null ? 0 : present.version();
     }
 
-    private Answer put(Put put) {
+    private Answer put(Put put, boolean isLate) {
         @Nullable Value present = records.get(put.getKey());
         if ((present == null ? 0 : present.version()) != put.getExpected()) {
             return read(List.of(put.getKey()));
         }
         long since = present != null && put.getKeepsAge() ? present.appliedNanos() : clock.nanoTime();
-        Value next = new Value(revision.incrementAndGet(), put.getRecord(), put.getTtlMs(), false, since);
+        boolean isAgePartial = present != null && put.getKeepsAge() ? present.isLate() : isLate;
+        Value next = new Value(revision.incrementAndGet(), put.getRecord(), put.getTtlMs(), false, since, isAgePartial);
         @Nullable Value unused = records.put(put.getKey(), next);
         notifyListeners(new Change(Event.Kind.WRITTEN, next.version(), put.getKey(), next, put.getMailbox()));
         return Answer.newBuilder().setVersion(next.version()).build();
@@ -210,8 +222,13 @@ public final class RecordTable {
     private Answer expire(Expire expire) {
         @Nullable Value present = records.get(expire.getKey());
         if (present != null && present.version() == expire.getVersion() && !present.hasExpired()) {
-            Value expired =
-                    new Value(present.version(), present.record(), present.ttlMillis(), true, present.appliedNanos());
+            Value expired = new Value(
+                    present.version(),
+                    present.record(),
+                    present.ttlMillis(),
+                    true,
+                    present.appliedNanos(),
+                    present.isLate());
             @Nullable Value unused = records.put(expire.getKey(), expired);
             notifyListeners(new Change(Event.Kind.EXPIRED, revision.incrementAndGet(), expire.getKey(), expired, ""));
         }
@@ -266,7 +283,7 @@ public final class RecordTable {
             header.writeDelimitedTo(out);
             while (records.hasNext()) {
                 String key = records.next();
-                records.getValue().stored(key, clock.nanoTime()).writeDelimitedTo(out);
+                records.getValue().forSnapshot(key, clock.nanoTime()).build().writeDelimitedTo(out);
             }
         }
     }
@@ -301,7 +318,13 @@ public final class RecordTable {
             @Nullable
             Value unused = records.put(
                     stored.getKey(),
-                    new Value(stored.getVersion(), stored.getRecord(), stored.getTtlMs(), stored.getExpired(), now));
+                    new Value(
+                            stored.getVersion(),
+                            stored.getRecord(),
+                            stored.getTtlMs(),
+                            stored.getExpired(),
+                            now,
+                            true));
         }
         revision.set(header.getRevision());
         listeners.forEach(Listener::replaced);
