@@ -10,6 +10,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
 import io.leasehold.Tls;
 import io.leasehold.manifest.ManifestStore;
+import io.leasehold.servers.FullListener;
 import io.leasehold.tck.Certificates;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -12,6 +12,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.ProviderSettings;
 import io.leasehold.Tls;
 import io.leasehold.servers.AzuriteLauncher;
+import io.leasehold.servers.FullListener;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.Certificates;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.leasehold.raft;
 
 import io.leasehold.Capability;
+import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.ProviderContext;
@@ -122,6 +123,10 @@ public final class RaftProviderFactory extends RecordStoreFactory {
             throw new IllegalArgumentException(
                     "'" + settings + "' names no member; it needs the form raft://host:port,host:port");
         }
-        return new RaftGroup(Access.channels(settings), settings.hosts(), clock, settings.get(MEMBER_TIMEOUT));
+        Duration memberTimeout = settings.get(MEMBER_TIMEOUT);
+        boolean setsConnectTimeout = settings.others(List.of()).containsKey(CONNECT_TIMEOUT.name());
+        Duration handshake =
+                setsConnectTimeout ? Durations.max(memberTimeout, settings.get(CONNECT_TIMEOUT)) : memberTimeout;
+        return new RaftGroup(Access.channels(settings, handshake), settings.hosts(), clock, memberTimeout);
     }
 }

@@ -61,6 +61,7 @@ public record MemberSettings(
         return Access.channels(
                 tls,
                 () -> secrets.map(file -> Role.read(file).getOrDefault("member", ""))
-                        .orElse(""));
+                        .orElse(""),
+                electionTimeout.multipliedBy(2));
     }
 }

@@ -1,4 +1,4 @@
-package io.leasehold.azure.blob;
+package io.leasehold.servers;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -7,16 +7,14 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.NullMarked;
 
 /** A port of this host whose backlog is full, so that Linux drops each further attempt to connect. */
-@NullMarked
-final class FullListener implements AutoCloseable {
+public final class FullListener implements AutoCloseable {
 
     private final ServerSocket listener;
     private final List<Socket> waiting = new ArrayList<>();
 
-    FullListener(String address, int port) throws IOException {
+    public FullListener(String address, int port) throws IOException {
         listener = new ServerSocket(port, 1, InetAddress.getByName(address));
         while (true) {
             Socket socket = new Socket();
@@ -29,12 +27,12 @@ final class FullListener implements AutoCloseable {
         }
     }
 
-    int port() {
+    public int port() {
         return listener.getLocalPort();
     }
 
     /** Empties the backlog, and waits for the next connection. */
-    Socket acceptNext() throws IOException {
+    public Socket acceptNext() throws IOException {
         for (int i = 0; i < waiting.size(); i++) {
             listener.accept().close();
         }
