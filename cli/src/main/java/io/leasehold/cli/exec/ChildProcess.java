@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * On Linux they run in a session of their own, see {@link ChildInSession}. Elsewhere COMMAND is
  * a {@link PlainChild} of this process.
  *
- * <p>One thread uses a child process. Only {@link #signal} may be called by another one.
+ * <p>One thread uses a child process. Only {@link #signal} and {@link #running} may be called by another one.
  */
 abstract class ChildProcess implements AutoCloseable {
 

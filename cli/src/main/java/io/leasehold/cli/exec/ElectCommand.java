@@ -25,8 +25,9 @@ import picocli.CommandLine.Option;
                 When COMMAND ends by itself, with any exit code, the process releases KEY. It waits for --rest before it \
                 becomes a candidate again, so that others can be elected. It also waits after a loss or an error of the store.
 
-                TERM, INT and HUP stop both COMMAND and this process. USR1 and USR2 only go to COMMAND. The process prints on \
-                stderr when its leadership begins and ends.""",
+                TERM, INT and HUP go to COMMAND, and this process exits when COMMAND has ended. If COMMAND only reloads at \
+                HUP, the process goes on leading, but exits with 129 when that leadership ends. USR1 and USR2 only go to \
+                COMMAND. The process prints on stderr when its leadership begins and ends.""",
         footerHeading = "%nExample, on each of three hosts:%n",
         footer = "  leasehold elect --provider etcd://db1:2379 report-leader -- ./serve.sh",
         customSynopsis = """

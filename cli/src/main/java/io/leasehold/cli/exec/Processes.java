@@ -27,7 +27,7 @@ final class Processes {
      * @param name of its program. Its arguments are left out, because they may have secrets
      * @param isRunning false if it only waits to be reaped
      */
-    record Stat(long pid, String name, long parent, long session, boolean isRunning) {
+    record Stat(long pid, String name, long parent, long group, long session, boolean isRunning) {
         @Override
         public String toString() {
             return name + " (" + pid + ")";
@@ -48,6 +48,7 @@ final class Processes {
                     pid,
                     line.substring(line.indexOf('(') + 1, endOfName),
                     Long.parseLong(fields[1]),
+                    Long.parseLong(fields[2]),
                     Long.parseLong(fields[3]),
                     hasThreads || !"ZX".contains(fields[0])));
         } catch (IOException e) {
