@@ -102,6 +102,10 @@ public interface FencingGate {
      * lock file, and none of these files may ever be deleted or copied back. The file system must be a local one.
      * Windows cannot fsync the name of a new file, so there a loss of power can take the gate back to an earlier state.
      *
+     * <p>If you nest the writes of two gates, keep one order everywhere. A write throws
+     * {@link io.leasehold.LeaseUnavailableException}, and does not run, if two processes have each waited for a gate of
+     * the other for about ten seconds. The operating system takes that for a deadlock, even if different threads wait.
+     *
      * <p>A process that dies frees the lock at once, even if a child process still does the write. Such a child must
      * die with it.
      *
