@@ -14,7 +14,8 @@ import java.lang.annotation.Target;
  * not start. Nor does it if this is on a method other than a {@code @Bean} method; a scheduled method needs {@link Leased}.
  *
  * <p>Unless the lease is lost, the key is free only when the beans have stopped. A {@link org.springframework.context.SmartLifecycle} gets
- * {@code stop(Runnable)}, and has Spring's shutdown timeout to call back after that has returned.
+ * {@code stop(Runnable)}, and has Spring's shutdown timeout to call back after that has returned. If it calls back in time but still says that it
+ * is running, it also gets {@code stop()}.
  *
  * <p>A {@link LeadershipEvent} notifies the other beans of each change.
  */

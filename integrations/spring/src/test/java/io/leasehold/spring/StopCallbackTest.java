@@ -7,10 +7,13 @@ import io.leasehold.LeaseClient;
 import io.leasehold.spring.LeaderOnlyTest.Leading;
 import io.leasehold.spring.LeaderOnlyTest.Plain;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.AbstractApplicationContext;
@@ -58,6 +61,34 @@ class StopCallbackTest {
             drained.join();
         }
     }
+
+    /** Only its plain stop() ends its work. */
+    static class OnlyCallingBack extends Draining {
+        final CompletableFuture<Void> asked = new CompletableFuture<>();
+        final List<Thread> stoppers = new CopyOnWriteArrayList<>();
+
+        @Override
+        public void stop(Runnable callback) {
+            drained.thenRun(callback);
+            asked.complete(null);
+        }
+
+        @Override
+        public void stop() {
+            stoppers.add(Thread.currentThread());
+            super.stop();
+        }
+    }
+
+    static class Correct extends OnlyCallingBack {
+        @Override
+        public void stop(Runnable callback) {
+            stop();
+            super.stop(callback);
+        }
+    }
+
+    static class Slow extends Draining {}
 
     private Instance leader(Duration timeout, Class<?> bean) {
         DefaultLifecycleProcessor processor = new DefaultLifecycleProcessor();
@@ -148,6 +179,49 @@ class StopCallbackTest {
             assertThat(shutdown).succeedsWithin(MAX_WAIT);
             assertThat(elections.isLeader("k")).isFalse();
             await().until(() -> standby.bean(LeaderOnlyBeans.class).isLeader("k"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aBeanThatHasCalledBackIsStoppedOnceBeforeTheNextLeaderBegins(boolean isCorrect, boolean callsBackAtOnce) {
+        try (Instance leader = leader(Duration.ofMinutes(1), isCorrect ? Correct.class : OnlyCallingBack.class);
+                Instance standby = Instance.of(backEnd, Leading.class, First.class)) {
+            OnlyCallingBack bean = leader.bean(OnlyCallingBack.class);
+            if (callsBackAtOnce) {
+                bean.drained.complete(null);
+            }
+            leader.bean(LeaderOnlyBeans.class).resign("k");
+            assertThat(bean.asked).succeedsWithin(MAX_WAIT);
+            bean.drained.complete(null);
+            await().atMost(MAX_WAIT).until(standby.bean(First.class)::isRunning);
+            assertThat(bean.stoppers).hasSize(1).doesNotContain(Thread.currentThread());
+        }
+    }
+
+    @Test
+    void aBeanGetsNoPlainStopAfterATimeout() {
+        try (Instance leader = leader(Duration.ofMillis(70), OnlyCallingBack.class)) {
+            assertThat(leader.bean(LeaderOnlyBeans.class).resign("k")).succeedsWithin(MAX_WAIT);
+            OnlyCallingBack bean = leader.bean(OnlyCallingBack.class);
+            bean.drained.complete(null);
+            assertThat(bean.stoppers).isEmpty();
+        }
+    }
+
+    @Test
+    void afterALossThePlainStopWaitsForNoOtherCallback() {
+        try (Instance leader = Instance.of(backEnd, Leading.class, OnlyCallingBack.class, Slow.class)) {
+            OnlyCallingBack bean = leader.bean(OnlyCallingBack.class);
+            await().until(leader.bean(Slow.class)::isRunning);
+            leader.bean(LeaseClient.class).held().get(0).holdAtMostFor(Duration.ofMillis(50));
+            try {
+                await().during(A_WHILE).until(() -> bean.asked.isDone() && bean.isRunning());
+                bean.drained.complete(null);
+                await().until(() -> !bean.isRunning());
+            } finally {
+                leader.bean(Slow.class).drained.complete(null);
+            }
         }
     }
 }
