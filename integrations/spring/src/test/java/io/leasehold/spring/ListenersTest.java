@@ -8,6 +8,7 @@ import io.awspring.cloud.sqs.annotation.SqsHandler;
 import io.awspring.cloud.sqs.annotation.SqsListener;
 import io.leasehold.Lease;
 import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.spring.internal.method.EntryPoints;
 import io.leasehold.testing.FlakyProvider;
 import io.leasehold.testing.TestLeases;
 import jakarta.jms.Message;
@@ -19,14 +20,18 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.qpid.protonj2.client.Delivery;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.client.annotation.AmqpListener;
+import org.springframework.amqp.client.listener.ProtonDeliveryListener;
 import org.springframework.amqp.rabbit.annotation.RabbitHandler;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.beans.BeanUtils;
 import org.springframework.context.event.EventListener;
+import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.kafka.annotation.DltHandler;
 import org.springframework.kafka.annotation.KafkaHandler;
@@ -61,7 +66,7 @@ class ListenersTest {
         void inherited();
     }
 
-    public static class Listeners implements Contract, MessageListener {
+    public static class Listeners implements Contract, MessageListener, ProtonDeliveryListener {
         private final AtomicInteger handled = new AtomicInteger();
 
         AtomicInteger handled() {
@@ -120,6 +125,24 @@ class ListenersTest {
         @RabbitHandler
         @Leased("k")
         public void rabbitHandler() {
+            handled.incrementAndGet();
+        }
+
+        @AmqpListener(addresses = "q")
+        @Leased("k")
+        public void amqp() {
+            handled.incrementAndGet();
+        }
+
+        @AmqpListener(addresses = "q")
+        @Leased(value = "k", ifTaken = Leased.IfTaken.SKIP)
+        public void amqpSkipping() {
+            handled.incrementAndGet();
+        }
+
+        @Override
+        @Leased("k")
+        public void onDelivery(Delivery delivery) {
             handled.incrementAndGet();
         }
 
@@ -247,7 +270,7 @@ class ListenersTest {
 
     /** Returns when the call has asked the store. */
     private CompletableFuture<Object> call(String name) {
-        Method method = BeanUtils.findMethodWithMinimalParameters(Listeners.class, name);
+        Method method = BeanUtils.findDeclaredMethodWithMinimalParameters(Listeners.class, name);
         int before = leases.provider().requests(FlakyProvider.Verb.ACQUIRE);
         CompletableFuture<Object> call = CompletableFuture.supplyAsync(
                 () -> {
@@ -282,6 +305,8 @@ class ListenersTest {
                 "reactive",
                 "rabbit",
                 "rabbitHandler",
+                "amqp",
+                "onDelivery",
                 "sqs",
                 "sqsHandler",
                 "pulsar",
@@ -318,6 +343,7 @@ class ListenersTest {
     @ValueSource(
             strings = {
                 "skipping",
+                "amqpSkipping",
                 "holding",
                 "scheduled",
                 "webSocket",
@@ -356,5 +382,12 @@ class ListenersTest {
                 .satisfiesExactlyInAnyOrder(
                         line -> assertThat(line).contains(".throwing is a listener", "no waitFor"),
                         line -> assertThat(line).contains(".web is a web handler", "answers 200"));
+    }
+
+    @Test
+    void onRedisOnlyTheConsumersOfAStreamAreListeners() {
+        assertThat(StreamListener.class.getMethods()).anyMatch(EntryPoints::isBrokerListener);
+        assertThat(org.springframework.data.redis.connection.MessageListener.class.getMethods())
+                .noneMatch(EntryPoints::isBrokerListener);
     }
 }
