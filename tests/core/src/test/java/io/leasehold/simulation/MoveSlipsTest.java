@@ -359,6 +359,35 @@ class MoveSlipsTest {
     }
 
     @Test
+    void pruningSparesAKeyThatTheWayBackBringsBack() {
+        play(() -> {
+            FencingGate gate = FencingGate.inMemory();
+            use(only(old), KEY);
+            begin();
+            switchOver();
+            writeAndPrune(gate, only(next), KEY.key());
+            move(next, old).begin();
+            move(next, old).switchOver();
+            LeaseClient client = only(old);
+            writeAndPrune(gate, client, "other");
+            try (Lease lease = client.acquire(KEY, WAIT)) {
+                gate.enter(lease.fence());
+            }
+        });
+    }
+
+    private void writeAndPrune(FencingGate gate, LeaseClient client, String key) throws Exception {
+        for (int i = 0; i < 5; i++) {
+            try (Lease lease = client.acquire(spec(key), WAIT)) {
+                gate.enter(lease.fence());
+            }
+        }
+        moves.time.pass(30);
+        client.admin().forget(key, Duration.ZERO, WAIT);
+        assertThat(gate.prune(client, "")).isOne();
+    }
+
+    @Test
     void aRefusalNamesTheHolderAndAHandOverReachesItsSuccessor() {
         play(() -> {
             begin();
