@@ -18,6 +18,9 @@ import java.util.stream.Collectors;
 public record CheckReport(
         HistorySummary summary, List<Violation> violations, List<Violation> counted, List<String> notChecked) {
 
+    /** How the entry of {@link #notChecked} begins if the hosts were not compared. */
+    static final String BETWEEN_CLOCKS = "order and overlap between the ";
+
     private static final int SHOWN = 20;
 
     /**
@@ -51,8 +54,16 @@ public record CheckReport(
         notChecked.forEach(what -> text.append("not checked: ").append(what).append('\n'));
         append(text, "counted: ", counted);
         append(text, "", violations);
-        return text.append(isClean() ? "no violation" : violations.size() + " violations")
-                .toString();
+        return text.append(verdict()).toString();
+    }
+
+    private String verdict() {
+        String found = isClean() ? "no violation" : violations.size() + " violations";
+        if (notChecked.stream().noneMatch(what -> what.startsWith(BETWEEN_CLOCKS))) {
+            return found;
+        }
+        return "the hosts were not compared, so a split brain between them can go unnoticed: give --slack"
+                + " (in Java, Expectations.slack). The other checks found " + found;
     }
 
     private static void append(StringBuilder text, String prefix, List<Violation> violations) {

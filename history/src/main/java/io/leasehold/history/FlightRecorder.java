@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Records what the clients of this process see, in production. {@code leasehold check FILE...} checks the files of all processes
+ * Records what the clients of this process see, in production. {@code leasehold check --slack 100ms FILE...} checks the files of all processes
  * together later. Give the recorder to a client as its listener, and close it after the client.
  *
  * <p>Each recorder writes one new file, {@code SOURCE.jsonl}. The source is host, pid and a random part. The operating system has

@@ -64,7 +64,7 @@ public final class HistoryChecker {
     private static List<String> notChecked(LeaseHistory history, Expectations expectations, HistorySummary summary) {
         List<String> not = new ArrayList<>();
         if (history.clocks() > 1 && expectations.slack().isEmpty()) {
-            not.add("order and overlap between the " + history.clocks() + " clocks: no bound on their slack is given");
+            not.add(CheckReport.BETWEEN_CLOCKS + history.clocks() + " clocks: no bound on their slack is given");
         }
         if (summary.faults().isEmpty()) {
             not.add("H8, grants after a fault: no fault is recorded");

@@ -42,6 +42,7 @@ public final class ExitCode {
     public static final int CHECK_FAILED = 1;
     public static final int INVALID_RECORD = 65;
     public static final int UNAVAILABLE = 69;
+    public static final int SOFTWARE = 70;
     public static final int OUTPUT_FAILED = 73;
     public static final int UNSAFE_PROVIDER = 78;
     public static final int LEASE_LOST = 79;
@@ -66,6 +67,6 @@ public final class ExitCode {
                 .filter(entry -> entry.getKey().isInstance(e))
                 .map(Map.Entry::getValue)
                 .findFirst()
-                .orElse(70);
+                .orElse(SOFTWARE);
     }
 }

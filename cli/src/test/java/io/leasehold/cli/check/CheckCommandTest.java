@@ -7,6 +7,7 @@ import io.leasehold.FencingToken;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.cli.Invocation;
+import io.leasehold.cli.RunningCommand;
 import io.leasehold.cli.base.ExitCode;
 import io.leasehold.history.Actor;
 import io.leasehold.history.Entry;
@@ -16,6 +17,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,6 +71,48 @@ class CheckCommandTest {
         Files.writeString(file, Files.readString(file).replaceFirst("\"seq\":2", "\"seq\":9"));
         assertThat(run(file.toString())).isEqualTo(ExitCode.INVALID_RECORD);
         assertThat(text(err)).contains(file.toString(), "line 3, seq: found 9, expected 2");
+    }
+
+    @Test
+    void theVerdictSaysIfTheHostsWereNotCompared() throws IOException {
+        String first = ofHost(1);
+        String second = ofHost(2);
+        Invocation apart = Invocation.of("check", first, second);
+        assertThat(apart.exitCode()).isZero();
+        assertThat(apart.out().lines()).last().asString().contains("hosts were not compared", "--slack");
+        assertThat(Invocation.of("check", "--json", first, second).out()).contains("\"clean\":true");
+        assertThat(Invocation.of("check", first).out().lines()).last().isEqualTo("no violation");
+
+        Invocation compared = Invocation.of("check", "--slack", "100ms", first, second);
+        assertThat(compared.exitCode()).isEqualTo(ExitCode.CHECK_FAILED);
+        assertThat(compared.out()).contains("H3: 'orders'").doesNotContain("not compared");
+    }
+
+    /** Each host holds the key for the same minute. */
+    private String ofHost(int number) throws IOException {
+        Path file = directory.resolve("host" + number);
+        try (HistoryRecorder recorder = HistoryRecorder.toFile(file, "host" + number, LeaseClock.system())) {
+            acquire(recorder, number, 0, 60_000_000_000L);
+        }
+        String ownClock = Files.readString(file).replace("\"clock\":\"", "\"clock\":\"" + number);
+        return Files.writeString(file, ownClock).toString();
+    }
+
+    @Test
+    @Tag("slow")
+    void aFullHeapIsNoViolation() throws Exception {
+        Path file = directory.resolve("large");
+        try (HistoryRecorder recorder = HistoryRecorder.toFile(file, "large", LeaseClock.system())) {
+            for (int i = 1; i <= 100_000; i++) {
+                recorder.record(ACTOR, new Entry.AcquireCalled("k".repeat(200) + i, new LeaseId(0, i), 1), i);
+            }
+        }
+        try (RunningCommand check = RunningCommand.start(
+                directory, Path.of("/dev/null"), Map.of("_JAVA_OPTIONS", "-Xmx20m"), "check", file.toString())) {
+            assertThat(check.exitCode()).as(check.err()).isEqualTo(70);
+            assertThat(check.err()).contains("LEASEHOLD_JAVA_OPTS=-Xmx").doesNotContain("Exception");
+            assertThat(check.out()).isEmpty();
+        }
     }
 
     @Test
