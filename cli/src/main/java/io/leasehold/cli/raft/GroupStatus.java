@@ -7,7 +7,9 @@ import io.leasehold.cli.base.Console;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
@@ -39,11 +41,28 @@ record GroupStatus(boolean serves, List<ObjectNode> members) {
     }
 
     private static GroupStatus of(boolean serves, Map<String, String> answers) {
-        return new GroupStatus(
-                serves,
-                answers.entrySet().stream()
-                        .map(answer -> read(answer.getValue()).put("address", answer.getKey()))
-                        .toList());
+        List<ObjectNode> members = answers.entrySet().stream()
+                .map(answer -> read(answer.getValue()).put("address", answer.getKey()))
+                .toList();
+        GroupStatus status = new GroupStatus(serves, members);
+        // a field of its own, because scripts can tell by "member" who has answered
+        members.forEach(member -> status.idOf(member).ifPresent(id -> member.put("id", id)));
+        return status;
+    }
+
+    /** Takes the id of a silent member from the leader's list, or without a leader from that of any member. */
+    private Optional<String> idOf(JsonNode member) {
+        if (member.has("member")) {
+            return Optional.of(text(member, "member"));
+        }
+        Stream<String> known = voters().isEmpty()
+                ? members.stream()
+                        .flatMap(other -> other.path("voters").valueStream())
+                        .map(JsonNode::asText)
+                : voters().stream();
+        return known.filter(voter -> voter.endsWith("=" + text(member, "address")))
+                .map(voter -> voter.replaceFirst("=.*", ""))
+                .findFirst();
     }
 
     private static ObjectNode read(String answer) {
@@ -118,7 +137,7 @@ record GroupStatus(boolean serves, List<ObjectNode> members) {
                             .anyMatch(voter ->
                                     voter.endsWith("=" + member.path("address").asText()));
             table.add(List.of(
-                    text(member, "member"),
+                    text(member, "id"),
                     text(member, "address"),
                     votes ? text(member, "state") : "no member",
                     answers ? Long.toString(behind(member)) : "-",

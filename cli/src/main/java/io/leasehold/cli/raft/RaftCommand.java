@@ -28,7 +28,9 @@ import picocli.CommandLine.Parameters;
         header = "Run and operate a Raft group, which stores leases without any other server.",
         footerHeading = "%nExample, on each of three machines with its own --id:%n",
         footer = """
-                  leasehold raft start --id n1 --peers n1=host1:9701,n2=host2:9701,n3=host3:9701 --directory /var/lib/leasehold
+                  leasehold raft start --id n1 --peers n1=host1:9701,n2=host2:9701,n3=host3:9701 \\
+                    --directory /var/lib/leasehold --set unprotected=allowed
+                That lets everybody in, so it is only for a trusted network. docs/operate/raft.md sets up TLS.
                 Clients use the group like this:
                   leasehold exec --provider raft://host1:9701,host2:9701,host3:9701 nightly-report -- ./job.sh""")
 public final class RaftCommand {
@@ -160,8 +162,9 @@ public final class RaftCommand {
             mixinStandardHelpOptions = true,
             header = "Make this member the only one of a group whose majority is lost for good.",
             description = """
-            Stop all members that are left. Run it for one of them only, as its user, with the options of 'raft start'. Then start \
-            that member. Its tokens are above all earlier ones of the same term. For each further member, run 'raft restore', \
+            Stop all members that are left. Run it for one of them only, as its user, with the options of 'raft start'. Start \
+            that member when your longest ttl has passed since the majority was lost. \
+            Its tokens are above all earlier ones of the same term. For each further member, run 'raft restore', \
             'raft start --join' and 'raft add'.""")
     int recover(@Mixin RaftMemberOptions member) throws Exception {
         return unlessRefused(console, () -> {

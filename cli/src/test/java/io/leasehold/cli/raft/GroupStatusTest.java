@@ -49,6 +49,20 @@ class GroupStatusTest {
     }
 
     @Test
+    void aDeadMemberIsNamedIfAnybodyKnowsIt() throws Exception {
+        Map<String, String> leaderless = Map.of("a:1", member("n1", "following"), "b:1", AWAY, "c:1", AWAY);
+        List<String> named = List.of("n3", "c:1", "away", "-");
+        assertThat(ask(HEALTHY, true).table()).map(row -> row.subList(0, 4)).contains(named);
+        assertThat(ask(leaderless, false).table()).map(row -> row.subList(0, 4)).contains(named);
+        assertThat(ask(DOWN, false).table()).map(row -> row.get(0)).containsOnly("MEMBER", "-");
+        assertThat(ask(HEALTHY, true).isWhole()).isFalse();
+        assertThat(ask(HEALTHY, true).members())
+                .filteredOn(member -> !member.has("member"))
+                .map(member -> member.path("id").asText())
+                .containsExactly("n3");
+    }
+
+    @Test
     void aLeaderThatIsCutFromItsPeersIsExplained() throws Exception {
         assertThat(ask(HEALTHY, false, false, false).obstacle())
                 .contains("says that it leads", "network between the members");

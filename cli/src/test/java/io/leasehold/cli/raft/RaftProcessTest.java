@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -126,6 +127,30 @@ class RaftProcessTest {
         assertThat(fenced.err()).contains("term 1 for 'job' is behind the published term 2");
         assertThat(token(other, "2").out()).startsWith("00000000000000000002-");
         assertThat(token(other, "latest").out()).startsWith("00000000000000000002-");
+    }
+
+    /** The member resolves names only by its own file, so it never reaches for the other hosts. */
+    @Test
+    @Tag("slow")
+    void aMemberSaysWhereItListensAndWarnsOfPeersThatCannotWork() throws Exception {
+        String address = startMember().substring("raft://".length());
+        assertThat(started.get(0).err()).contains("listens on " + address).doesNotContain("loopback", "'peers'");
+        started.get(0).close();
+
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
+        RunningCommand grown = RunningCommand.start(
+                directory,
+                Path.of("/dev/null"),
+                Map.of("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file=" + hosts),
+                "raft",
+                "start",
+                "--id=n1",
+                "--peers=n1=" + address + ",n2=host2.invalid:9701,n3=host3.invalid:9701",
+                "--directory=" + directory.resolve("n1"));
+        started.add(grown);
+        await().atMost(TIMEOUT).until(() -> grown.out().contains("n1 is ready") || !grown.isAlive());
+        assertThat(grown.out()).as(grown.err()).contains("n1 is ready");
+        assertThat(grown.err()).contains("loopback", "'listen'", "the stored group is [n1=" + address + "]");
     }
 
     @Test

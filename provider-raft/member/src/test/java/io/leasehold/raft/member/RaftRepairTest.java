@@ -82,6 +82,36 @@ class RaftRepairTest {
     }
 
     @Test
+    @Tag("slow")
+    void aRecoveryAtANewAddressKeepsAMinimumHoldAndDoesNotTakeItForATtl() throws Exception {
+        try (LeaseClient client = LeaseClient.open(group.uri())) {
+            client.acquire(LeaseSpec.of("daily").minimumHold(Duration.ofHours(23)), TIMEOUT)
+                    .close();
+            client.acquire(LeaseSpec.of("long").ttl(Duration.ofMinutes(10)), TIMEOUT)
+                    .close();
+        }
+        group.transfer(1);
+        group.stop(2, 3, 1);
+        RaftNodeConfig moved = RaftNodeConfig.of(Map.of(
+                "id",
+                "n1",
+                "peers",
+                Ports.members(1).get(0).toString(),
+                "directory",
+                group.data(1).toString()));
+
+        assertThat(RaftRepair.recover(moved)).contains("your longest ttl", "at least 10 min");
+        try (RaftLeaseNode node = RaftLeaseNode.start(moved)) {
+            node.awaitReady(TIMEOUT);
+            assertThat(node.members()).containsExactly(moved.self());
+            try (LeaseClient client = LeaseClient.open("raft://" + moved.self().address())) {
+                assertThat(client.tryAcquire("daily")).isEmpty();
+                assertThat(client.tryAcquire("long")).isPresent();
+            }
+        }
+    }
+
+    @Test
     void aMemberWithADamagedSnapshotIsRefusedAndCatchesUpByTheLeadersSnapshot() throws Exception {
         FencingToken before = group.grant("orders");
         group.transfer(group.leader() % 3 + 1); // Ratis purges only files that are closed
