@@ -106,6 +106,60 @@ class LauncherTest {
                 """)).isEqualTo("LEASEHOLD_CLASSPATH\nk\ndoes not offer minimum holds\n");
     }
 
+    /** The shell's trace shows how much of the file the launcher has read. */
+    @Test
+    void anOversizedProviderFileIsRefusedUnread() throws Exception {
+        Files.writeString(directory.resolve("uri"), "x".repeat(2 << 20));
+        assertThat(bash("""
+                sh -x bin/leasehold exec --provider-file uri k -- echo ran 2>trace
+                echo $?
+                grep -o 'larger than the maximum' trace
+                """)).isEqualTo("64\nlarger than the maximum\n");
+        assertThat(Files.size(directory.resolve("trace"))).isLessThan(1 << 20);
+    }
+
+    @Test
+    @Tag("slow")
+    void theNightlyExportReplacesTheLastOneOnlyIfItSucceeds() throws Exception {
+        assertThat(bash("""
+                export LEASEHOLD_PROVIDER=file://$HOME/leases
+                night() { { %s; } >/dev/null 2>&1; echo "$? $(grep -c order/ leases.jsonl)"; }
+                leasehold exec order/1 -- true; night
+                leasehold exec order/2 -- true; night
+                LEASEHOLD_PROVIDER=unknown: night
+                echo 'left by a crash' >leases.new
+                leasehold exec order/3 -- true; night
+                """.formatted(lineOf("operate/raft.md", "leasehold export leases."))))
+                .isEqualTo("0 1\n0 2\n64 2\n0 3\n");
+    }
+
+    @Test
+    @Tag("slow")
+    void theOtherCommandsForCronWorkOnTheSecondNight() throws Exception {
+        String job = lineOf("start/cron-job.md", "0 3 * * * ")
+                .replace("0 3 * * * ", "")
+                .replace("etcd://etcd-1:2379", "$LEASEHOLD_PROVIDER")
+                .replace("--at-least-for 1m", "--at-least-for 1s")
+                .replace("/opt/report.sh", "echo report");
+        String forget = lineOf("operate/clean-up.md", "./leasehold forget");
+        assertThat(bash("""
+                export LEASEHOLD_PROVIDER=file://$HOME/leases
+                for night in 1 2; do
+                  %s && %s >/dev/null
+                  echo $?
+                  sleep 2
+                done
+                """.formatted(job, forget))).isEqualTo("report\n0\nreport\n0\n");
+    }
+
+    private static String lineOf(String page, String text) throws IOException {
+        return Files.readAllLines(Path.of("../docs", page)).stream()
+                .filter(line -> line.contains(text))
+                .findFirst()
+                .orElseThrow()
+                .replace("./leasehold", "leasehold");
+    }
+
     @Test
     void keysArgumentsAndDirectoriesNeedNoLocale() throws Exception {
         assertThat(bash("""
