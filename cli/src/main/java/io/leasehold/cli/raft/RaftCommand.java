@@ -28,11 +28,13 @@ import picocli.CommandLine.Parameters;
         header = "Run and operate a Raft group, which stores leases without any other server.",
         footerHeading = "%nExample, on each of three machines with its own --id:%n",
         footer = """
-                  leasehold raft start --id n1 --peers n1=host1:9701,n2=host2:9701,n3=host3:9701 \\
-                    --directory /var/lib/leasehold --set unprotected=allowed
-                That lets everybody in, so it is only for a trusted network. docs/operate/raft.md sets up TLS.
-                Clients use the group like this:
-                  leasehold exec --provider raft://host1:9701,host2:9701,host3:9701 nightly-report -- ./job.sh""")
+                  leasehold raft start --id n1 --directory /var/lib/leasehold \\
+                    --peers n1=host1:9701,n2=host2:9701,n3=host3:9701 \\
+                    --set unprotected=allowed
+                That lets everybody in, so use it only in a trusted network.
+                For TLS, see docs/operate/raft.md. Clients use the group like this:
+                  leasehold exec --provider raft://host1:9701,host2:9701,host3:9701 \\
+                    nightly-report -- ./job.sh""")
 public final class RaftCommand {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
