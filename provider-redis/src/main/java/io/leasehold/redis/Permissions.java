@@ -10,7 +10,8 @@ final class Permissions {
 
     private static final Pattern COMMAND = Pattern.compile("to run the '([\\w|]+)' command");
     private static final Pattern KEY = Pattern.compile("permissions to access|can't access");
-    private static final Pattern LINE_OF_SCRIPT = Pattern.compile(Server.DIGEST + ".*@user_script:([1-9]\\d{0,3})");
+    private static final Pattern LINE_OF_SCRIPT =
+            Pattern.compile(RecordScript.DIGEST + ".*@user_script:([1-9]\\d{0,3})");
     private static final Pattern CALL = Pattern.compile("redis\\.call\\('(\\w+)'");
 
     private Permissions() {}
@@ -36,7 +37,7 @@ final class Permissions {
     private static Optional<String> command(String answer) {
         return find(COMMAND, answer)
                 .or(() -> find(LINE_OF_SCRIPT, answer)
-                        .flatMap(number -> RedisRecordStore.SCRIPT
+                        .flatMap(number -> RecordScript.SOURCE
                                 .lines()
                                 .skip(Long.parseLong(number) - 1)
                                 .findFirst())
