@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         name = "benchmark",
         description = {
             "Compares what locks cost: Leasehold's and those of other libraries, on the same servers.",
-            "Without a subcommand: starts the servers, measures, and writes docs/PERFORMANCE.md, unless quick.",
+            "Without a subcommand: starts the servers, measures, and writes docs/PERFORMANCE.md and docs/benchmark-results.md, unless quick.",
             "The subcommands measure one thing, most of them on a server that runs already."
         },
         mixinStandardHelpOptions = true)
@@ -73,13 +73,13 @@ final class Benchmarks implements Callable<Integer> {
                     "In the suites of locks, measure only the plain locks for which nobody waits. The other figures stay.")
     private boolean freeKeysOnly;
 
-    @Option(names = "--report", description = "Measure nothing. Write the page again from the stored figures.")
+    @Option(names = "--report", description = "Measure nothing. Write the pages again from the stored figures.")
     private boolean reportOnly;
 
     @Option(
             names = "--docs",
             paramLabel = "DIRECTORY",
-            description = "The directory of PERFORMANCE.md (${DEFAULT-VALUE}). With another one, the samples are in"
+            description = "The directory of the two pages (${DEFAULT-VALUE}). With another one, the samples are in"
                     + " DIRECTORY/performance instead of benchmarks/results.")
     private Path docs = DOCS;
 
@@ -112,7 +112,7 @@ final class Benchmarks implements Callable<Integer> {
             Files.writeString(README, Headline.in(README, Report.runs(results)));
         }
         System.out.println(Report.comparison(Report.runs(results)));
-        System.out.println("written: " + report.page());
+        report.pages().keySet().forEach(page -> System.out.println("written: " + page));
         failed.forEach(suite -> System.out.println("failed, wholly or in part: " + suite));
         return failed.isEmpty() ? 0 : 1;
     }

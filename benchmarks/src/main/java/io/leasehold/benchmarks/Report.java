@@ -24,13 +24,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes the tables of {@code PERFORMANCE.md} from the stored samples: the comparison between its two marks, and all figures below {@link #MARKER}.
- * Other text stays as it is.
+ * Writes the tables of two pages from the stored samples: the comparison between the two marks of {@code PERFORMANCE.md}, and all figures below the
+ * {@link #MARKER} of {@code benchmark-results.md}. Other text stays as it is.
  *
- * @param page the file
- * @param text its new content
+ * @param pages the new content of each file
  */
-record Report(Path page, String text) {
+record Report(Map<Path, String> pages) {
+
+    static final String OVERVIEW = "PERFORMANCE.md";
+    static final String RESULTS = "benchmark-results.md";
 
     static final String MARKER = "<!-- ./benchmark writes everything below this line. -->";
 
@@ -45,16 +47,27 @@ record Report(Path page, String text) {
     private static final List<String> COMPARED =
             Stream.of(Workload.values()).map(workload -> workload.title).toList();
 
-    /** Reads the page in the directory {@code docs}, if there is one, and the samples in the directory {@code results}. */
+    /** Reads the pages in the directory {@code docs}, if there are any, and the samples in the directory {@code results}. */
     static Report of(Path docs, Path results) throws IOException {
-        Path page = docs.resolve("PERFORMANCE.md");
         List<Run> runs = runs(results);
-        StringBuilder text = new StringBuilder(introduction(page));
+        Map<Path, String> pages = new LinkedHashMap<>();
+        pages.put(docs.resolve(OVERVIEW), overview(docs.resolve(OVERVIEW), runs));
+        pages.put(docs.resolve(RESULTS), allFigures(docs.resolve(RESULTS), runs));
+        return new Report(pages);
+    }
+
+    private static String overview(Path page, List<Run> runs) throws IOException {
+        StringBuilder text = new StringBuilder(introduction(page, "# Performance\n\n" + BEGIN + END + "\n"));
         int begin = text.indexOf(BEGIN);
         int end = text.indexOf(END);
         if (begin >= 0 && end > begin) {
             text.replace(begin + BEGIN.length(), end, "\n\n" + comparison(runs) + "\n");
         }
+        return text.toString();
+    }
+
+    private static String allFigures(Path page, List<Run> runs) throws IOException {
+        StringBuilder text = new StringBuilder(introduction(page, "# Benchmark results\n\n"));
         text.append(MARKER).append('\n');
         Map<String, String> common =
                 new TreeMap<>(runs.isEmpty() ? Map.of() : runs.get(0).setting());
@@ -63,21 +76,24 @@ record Report(Path page, String text) {
         for (Run run : runs) {
             Map<String, String> own = new TreeMap<>(run.setting());
             own.keySet().removeAll(common.keySet());
-            text.append("\n### %s\n\n%s%s"
+            text.append("\n## %s\n\n%s%s"
                     .formatted(run.provider(), table(comparable(run), inComparison(run)), paragraph(own)));
             text.append(warmUps(run));
         }
-        return new Report(page, text.toString());
+        return text.toString();
     }
 
     void write() throws IOException {
-        Files.writeString(page, text);
+        for (Map.Entry<Path, String> page : pages.entrySet()) {
+            Files.writeString(page.getKey(), page.getValue());
+        }
     }
 
-    private static String introduction(Path page) throws IOException {
-        String before = Files.exists(page) ? Files.readString(page) : "";
+    /** Returns the text above the {@link #MARKER}, or the whole page if it has none. */
+    private static String introduction(Path page, String ifAbsent) throws IOException {
+        String before = Files.exists(page) ? Files.readString(page) : ifAbsent;
         int marker = before.indexOf(MARKER);
-        return marker < 0 ? "# Performance\n\n" + BEGIN + END + "\n\n## Results\n\n" : before.substring(0, marker);
+        return marker < 0 ? before : before.substring(0, marker);
     }
 
     /** In the order of the suites. */
@@ -105,7 +121,8 @@ record Report(Path page, String text) {
                     .map(rival -> rival.subject().replaceFirst(" \\d.*", ""))
                     .distinct()
                     .collect(joining(", "));
-            List<String> row = new ArrayList<>(List.of("[%1$s](#%1$s)".formatted(run.provider()), libraries));
+            List<String> row =
+                    new ArrayList<>(List.of("[%1$s](%2$s#%1$s)".formatted(run.provider(), RESULTS), libraries));
             for (String work : COMPARED) {
                 row.add(besideFastest(run, work).map(Report::ratio).orElse("-"));
             }

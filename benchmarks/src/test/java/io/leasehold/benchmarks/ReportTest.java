@@ -30,17 +30,17 @@ class ReportTest {
         new Run("redis", Map.of("effort", "full"), List.of(ours, bare, rival)).write(results);
     }
 
-    private String page() throws IOException {
+    private String page(String name) throws IOException {
         Report.of(docs, results).write();
-        return Files.readString(docs.resolve("PERFORMANCE.md"));
+        return Files.readString(docs.resolve(name));
     }
 
     @Test
     void theTextAboveTheMarkerStaysAndTheTablesAreReplaced() throws IOException {
-        Files.writeString(docs.resolve("PERFORMANCE.md"), "# Method\n\n" + Report.MARKER + "\nan old table\n");
-        assertThat(page())
+        Files.writeString(docs.resolve(Report.RESULTS), "# Method\n\n" + Report.MARKER + "\nan old table\n");
+        assertThat(page(Report.RESULTS))
                 .startsWith("# Method\n\n" + Report.MARKER)
-                .contains("### redis")
+                .contains("## redis")
                 .doesNotContain("an old table");
     }
 
@@ -52,7 +52,7 @@ class ReportTest {
 
     @Test
     void theTableHasAColumnForEachContenderWithItsRatio() throws IOException {
-        assertThat(page()).contains("""
+        assertThat(page(Report.RESULTS)).contains("""
                 | workload           | unit | leasehold | bare        | rival        |
                 |--------------------|------|-----------|-------------|--------------|
                 | free key, 1 client | us   | 32        | 15 (2.35 x) | 36 (~0.91 x) |
@@ -75,17 +75,23 @@ class ReportTest {
                                 new Figure("postgresql", many, "One 1.0", Role.RIVAL, "ops/s", List.of(100.0)),
                                 new Figure("postgresql", many, "Two 2.0", Role.RIVAL, "ops/s", List.of(200.0))))
                 .write(results);
-        Files.writeString(
-                docs.resolve("PERFORMANCE.md"),
-                Report.BEGIN + "\nan old table\n" + Report.END + "\nMethod\n" + Report.MARKER);
-        assertThat(page().replaceAll(" +", " "))
-                .containsSubsequence(
-                        Report.BEGIN,
-                        "| [postgresql](#postgresql) | One, Two | 1.50 x | - | - | - | 0.50 x | - | - |",
-                        Report.END + "\nMethod\n",
-                        "| the same key | us | 30 | 10 (3 x) | **20** | 60 (0.50 x) |")
+        Files.writeString(docs.resolve(Report.OVERVIEW), Report.BEGIN + "\nan old table\n" + Report.END + "\nMethod\n");
+        assertThat(page(Report.OVERVIEW).replaceAll(" +", " "))
+                .startsWith(Report.BEGIN)
+                .contains(
+                        "| [postgresql](benchmark-results.md#postgresql) | One, Two | 1.50 x | - | - | - | 0.50 x | - | - |")
+                .endsWith(Report.END + "\nMethod\n")
                 .containsOnlyOnce("1.50 x")
                 .doesNotContain("an old table");
+        assertThat(page(Report.RESULTS).replaceAll(" +", " "))
+                .contains("| the same key | us | 30 | 10 (3 x) | **20** | 60 (0.50 x) |")
+                .doesNotContain("1.50 x");
+    }
+
+    @Test
+    void anOverviewKeepsNoOutdatedResults() throws IOException {
+        Files.writeString(docs.resolve(Report.OVERVIEW), "# Method\n\n" + Report.MARKER + "\nan old table\n");
+        assertThat(page(Report.OVERVIEW)).isEqualTo("# Method\n\n");
     }
 
     private static Figure sameKey(String subject, Role role, double micros) {
@@ -127,7 +133,7 @@ class ReportTest {
     void theCircumstancesOfARunStayInItsFile() throws IOException {
         Figure ours = new Figure("etcd", "free key", "leasehold", Role.OURS, "us", List.of(30.0));
         new Run("etcd", Map.of("load average before", "2.85", "servers", "3 x etcd"), List.of(ours)).write(results);
-        assertThat(page()).contains("* servers: 3 x etcd").doesNotContain("load average");
+        assertThat(page(Report.RESULTS)).contains("* servers: 3 x etcd").doesNotContain("load average");
     }
 
     /** Leasehold's further set-up has the least value of each workload. */
@@ -149,11 +155,12 @@ class ReportTest {
     @Test
     void aFurtherSetUpHasARowOfItsOwnAndIsNoPeer() throws IOException {
         runOf("etcd", "us", Workload.SAME_KEY, Workload.NEW_KEY).write(results);
-        assertThat(page().replaceAll(" +", " "))
+        assertThat(page(Report.OVERVIEW).replaceAll(" +", " "))
                 .containsSubsequence(
-                        "| [etcd](#etcd) | One | 2.50 x | 2.50 x | - |",
-                        "| etcd, for speed | the same | 0.50 x | 0.50 x | - |",
-                        "| the same key | us | 1,500 | 300 | **600** |");
+                        "| [etcd](benchmark-results.md#etcd) | One | 2.50 x | 2.50 x | - |",
+                        "| etcd, for speed | the same | 0.50 x | 0.50 x | - |");
+        assertThat(page(Report.RESULTS).replaceAll(" +", " "))
+                .contains("| the same key | us | 1,500 | 300 | **600** |");
     }
 
     @Test
@@ -181,8 +188,8 @@ class ReportTest {
         Map<String, String> setting = Map.of(
                 Run.TTL, "15 s", Run.WARM_UP + "permits", CountedWarmUp.COMPLETE, Run.WARM_UP + "waiters", "stopped");
         new Run("etcd", setting, old.figures()).write(results);
-        assertThat(page())
-                .containsSubsequence("### etcd", "The warm-up with waiters stopped.", "### zookeeper", Run.UNCOUNTED)
+        assertThat(page(Report.RESULTS))
+                .containsSubsequence("## etcd", "The warm-up with waiters stopped.", "## zookeeper", Run.UNCOUNTED)
                 .containsOnlyOnce(Run.UNCOUNTED)
                 .doesNotContain("permits");
     }
@@ -202,10 +209,13 @@ class ReportTest {
                 .hasContent(Headline.in(readme, Report.runs(Path.of("results"))));
     }
 
-    /** {@code docs/PERFORMANCE.md} is what the stored figures give. */
     @Test
-    void thePageOfThisProjectIsThatOfItsFigures() throws IOException {
+    void thePagesOfThisProjectAreThoseOfItsFigures() throws IOException {
         Report report = Report.of(Path.of("..", "docs"), Path.of("results"));
-        assertThat(report.page()).as("write it again with ./benchmark --report").hasContent(report.text());
+        assertThat(report.pages()).hasSize(2);
+        report.pages()
+                .forEach((page, text) -> assertThat(page)
+                        .as("write it again with ./benchmark --report")
+                        .hasContent(text));
     }
 }
