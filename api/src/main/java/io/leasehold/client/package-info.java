@@ -1,3 +1,6 @@
+// docs/internals/client.md#words-of-the-code defines try, attempt, place, turn and hint.
+// docs/design.md#one-acquire follows a call through this package.
+
 /**
  * Internal: the implementation of {@link io.leasehold.LeaseClient}. Applications do not use this package, and the
  * module does not export it. Its one public class is there for {@link java.util.ServiceLoader}.

@@ -1,3 +1,6 @@
+// docs/internals/client.md#words-of-the-code defines try, attempt, place, turn and hint.
+// docs/design.md#one-acquire follows a call through this package.
+
 /**
  * For the authors of providers: turns any store that can compare and set one small record per key into a complete
  * provider. Start with {@link io.leasehold.recordstore.RecordStore}. Applications do not use this package.
