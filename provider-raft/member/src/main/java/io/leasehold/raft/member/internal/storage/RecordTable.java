@@ -174,7 +174,7 @@ public final class RecordTable {
             return read(List.of(put.getKey()));
         }
         long since = present != null && put.getKeepsAge() ? present.appliedNanos() : clock.nanoTime();
-        boolean isAgePartial = present != null && put.getKeepsAge() ? present.isLate() : isLate;
+        boolean isAgePartial = (present != null && put.getKeepsAge()) ? present.isLate() : isLate;
         Value next = new Value(revision.incrementAndGet(), put.getRecord(), put.getTtlMs(), false, since, isAgePartial);
         @Nullable Value unused = records.put(put.getKey(), next);
         notifyListeners(new Change(Event.Kind.WRITTEN, next.version(), put.getKey(), next, put.getMailbox()));
