@@ -13,12 +13,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Interrupts a pruning before each of its requests to the gate. The store was restored with the key at token 1-1, and has term 2 now. The gate has
@@ -78,6 +80,53 @@ class PruningStepsTest {
         Fence holder = fence(term, generation);
         assertThat(interleave(table -> table.gate().announce(holder)))
                 .allSatisfy(table -> assertThat(table.gate().highest(KEY)).contains(holder));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 4})
+    void aHolderThatPausesWhileItEntersKeepsItsEntry(int pausedRequest) throws Exception {
+        Table undisturbed = start.copy();
+        prune(undisturbed);
+        for (int begin = 1; begin <= undisturbed.requests; begin++) {
+            for (int resume = begin; resume <= undisturbed.requests + 1; resume++) {
+                assertThat(pruneBesidePausedHolder(begin, pausedRequest, resume)
+                                .gate()
+                                .highest(KEY))
+                        .as("begun at request %d of the pruner, and resumed at %d", begin, resume)
+                        .contains(fence(2, 2));
+            }
+        }
+    }
+
+    /** Only one of the two threads runs at a time. */
+    private Table pruneBesidePausedHolder(int begin, int pausedRequest, int resume) throws Exception {
+        Table pruners = start.copy();
+        Table holders = new Table(pruners);
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> paused = new CompletableFuture<>();
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        CompletableFuture<Void> entered =
+                begun.thenRunAsync(() -> holders.gate().announce(fence(2, 2)), task -> new Thread(task).start());
+        holders.beforeRequest = () -> {
+            if (holders.requests == pausedRequest) {
+                paused.complete(null);
+                resumed.join();
+            }
+        };
+        pruners.beforeRequest = () -> {
+            if (pruners.requests == begin) {
+                begun.complete(null);
+                CompletableFuture.anyOf(paused, entered).join();
+            }
+            if (pruners.requests == resume) {
+                resumed.complete(null);
+                entered.join();
+            }
+        };
+        prune(pruners);
+        resumed.complete(null);
+        entered.join();
+        return pruners;
     }
 
     @Test
@@ -154,6 +203,11 @@ class PruningStepsTest {
 
         Table(Map<String, String> values) {
             this.values = new HashMap<>(values);
+        }
+
+        /** The same table, as another process reaches it. */
+        Table(Table shared) {
+            this.values = shared.values;
         }
 
         Table copy() {
