@@ -224,4 +224,23 @@ class StopCallbackTest {
             }
         }
     }
+
+    @Test
+    void afterALossABeanThatHasCalledBackIsStoppedAlthoughAnotherHangs() {
+        try (Instance leader = Instance.of(backEnd, Leading.class, Blocking.class, OnlyCallingBack.class)) {
+            Blocking hanging = leader.bean(Blocking.class);
+            OnlyCallingBack bean = leader.bean(OnlyCallingBack.class);
+            try {
+                await().until(() -> hanging.isRunning() && bean.isRunning());
+                leader.bean(LeaseClient.class).held().get(0).holdAtMostFor(Duration.ofMillis(50));
+                await().until(() -> bean.asked.isDone() && !hanging.isRunning());
+                bean.drained.complete(null);
+                await().until(() -> !bean.isRunning());
+                assertThat(bean.stoppers).hasSize(1).doesNotContain(Thread.currentThread());
+            } finally {
+                bean.drained.complete(null);
+                hanging.drained.complete(null);
+            }
+        }
+    }
 }
