@@ -385,8 +385,8 @@ class ListenersTest {
     }
 
     @Test
-    void onRedisOnlyTheConsumersOfAStreamAreListeners() {
-        assertThat(StreamListener.class.getMethods()).anyMatch(EntryPoints::isBrokerListener);
+    void onRedisAllInstancesMayGetEachMessageSoNoneWaits() {
+        assertThat(StreamListener.class.getMethods()).noneMatch(EntryPoints::isBrokerListener);
         assertThat(org.springframework.data.redis.connection.MessageListener.class.getMethods())
                 .noneMatch(EntryPoints::isBrokerListener);
     }
