@@ -53,6 +53,7 @@ class AlertLabelsTest {
         update(setup, 0, "1x19", 21, "0 0 0 1x66", "7x9 stale 7x7 8", "1 2 2 3x66");
         update(setup, 1, "0x19 1 1", 23, "0x67", "7x19 8 8", "1 2x66");
         update(setup, 2, "0x21 1 1", 25, "0x65", "7x19 8 8 9 9", "1x65");
+        scenario.series(setup.target(1), "leasehold_raft_follower_silence_seconds{member='n1'}", "_x20 45 0 stale");
         scenario.quiet(0, 90).run(directory);
     }
 
@@ -207,7 +208,7 @@ class AlertLabelsTest {
         Map.ofEntries(
                         gauge("leasehold_lease_headroom_seconds{lease_key='k', quantile='0.0'}", 9, 1),
                         gauge("leasehold_lease_headroom_seconds_max{lease_key='k'}", 9, 9),
-                        gauge("leasehold_raft_follower_silence_seconds{member='n2'}", 0, 60),
+                        gauge("leasehold_raft_follower_silence_seconds{member='n2'}", 0, 90),
                         gauge("leasehold_raft_follower_silence_seconds{member='n3'}", 0, 0),
                         gauge("leasehold_raft_follower_behind_entries{member='n3'}", 0, 20_000),
                         gauge("leasehold_raft_disk_free_bytes", 50, 5),
