@@ -165,7 +165,7 @@ public final class RaftCommand {
             header = "Make this member the only one of a group whose majority is lost for good.",
             description = """
             Stop all members that are left. Run it for one of them only, as its user, with the options of 'raft start'. Start \
-            that member when your longest ttl has passed since the majority was lost. \
+            that member when your longest ttl plus lock delay has passed since the majority was lost. \
             Its tokens are above all earlier ones of the same term. For each further member, run 'raft restore', \
             'raft start --join' and 'raft add'.""")
     int recover(@Mixin RaftMemberOptions member) throws Exception {
