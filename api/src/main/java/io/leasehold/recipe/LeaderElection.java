@@ -10,6 +10,7 @@ import io.leasehold.LossReason;
 import io.leasehold.Watch;
 import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.recipe.internal.election.Candidate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -107,8 +108,14 @@ public final class LeaderElection implements AutoCloseable {
      * returned. Otherwise this is {@link #start(LeaseClient, LeaseSpec, Listener)}.
      *
      * <pre>{@code
-     * LeaderElection.start(leases, LeaseSpec.of("importer"), lease -> importer.start(lease.fence()), lease -> importer.stop());
+     * LeaderElection election = LeaderElection.start(
+     *         leases, LeaseSpec.of("importer"), lease -> importer.start(lease.fence()), lease -> importer.stop());
+     * try (election) {
+     *     shutdown.await(); // your application runs
+     * }
      * }</pre>
+     *
+     * <p>Close the election before its client. Closing the client frees the key at once, so the next leader would start while {@code onStop} still runs.
      *
      * @param onStart starts the work and returns. It is interrupted if the leadership ends meanwhile. An exception gives the leadership up
      * @param onStop stops the work, and returns when it has ended. It follows each {@code onStart} exactly once, also one that threw, and is not interrupted.
@@ -160,6 +167,25 @@ public final class LeaderElection implements AutoCloseable {
      */
     public boolean isLeader() {
         return candidate.isLeader();
+    }
+
+    /**
+     * Blocks until this process leads. This is for tests and one-off programs. A leader's work belongs in its callbacks, because only they are
+     * stopped when the leadership ends. They may not have begun when this method returns.
+     *
+     * <p>False means that this process is a standby, which is no error: it stays a candidate, and can be elected at any time until you close the
+     * election. So do not let a service wait here before it reports that it is ready.
+     *
+     * <p>The wait counts on the client's clock, and sends no request. A call from the election's listener, {@code onStart} or {@code onStop} does
+     * not wait, because the next leadership follows that callback.
+     *
+     * @param maxWait zero does not wait
+     * @return true as soon as {@link #isLeader()} is; false when the time is over, or when the election or its client is closed
+     * @throws IllegalArgumentException if the time is negative
+     * @throws InterruptedException if the thread is interrupted while it has to wait; the election goes on
+     */
+    public boolean awaitLeadership(Duration maxWait) throws InterruptedException {
+        return candidate.await(candidate::isLeader, maxWait, true);
     }
 
     /**

@@ -25,11 +25,19 @@ import org.jspecify.annotations.Nullable;
  * One of many processes that read the same data, of which exactly one may write. It opens as a reader, is promoted when the key is
  * granted to it, and is a reader again when the lease is lost; it then waits for its next promotion.
  *
+ * <p>The promotion comes some time after {@link #open}, even if the key is free. So a program that only wants to write waits for it:
+ *
  * <pre>{@code
  * try (SingleWriter orders = SingleWriter.open(leases, LeaseSpec.of("orders-db"))) {
+ *     if (!orders.awaitPromotion(Duration.ofSeconds(30))) {
+ *         throw new TimeoutException("this process is still a reader");
+ *     }
  *     orders.write(fence -> gate.write(fence, () -> insert(order)));
  * }
  * }</pre>
+ *
+ * <p>A service does not wait: it serves reads at once, and prepares its writes in {@link Listener#onPromoted}. If a write depends on what you have
+ * read, enter the gate there, before you read.
  *
  * <p>A writer that is paused and overtaken cannot know it: pass the fence to a {@link io.leasehold.fencing.FencingGate} at the data.
  * Writes of several threads of one process are not serialised here; the gate or the data does that.
@@ -135,6 +143,29 @@ public final class SingleWriter implements AutoCloseable {
     }
 
     /**
+     * Blocks until this process is the writer, which is after {@link Listener#onPromoted} has returned. This is for tests and one-off programs. What a
+     * service does as the writer belongs in its listener, which is told of each promotion and demotion.
+     *
+     * <p>False means that this process is a standby, which is no error: it stays a reader, and can be promoted at any time until you close it. So do
+     * not let a service wait here before it reports that it is ready.
+     *
+     * <p>The wait counts on the client's clock, and sends no request. A call from the listener or from inside a write does not wait, because the next
+     * promotion follows them.
+     *
+     * @param maxWait zero does not wait
+     * @return true as soon as {@link #isWriter()} is; false when the time is over, or when this object or its client is closed
+     * @throws IllegalArgumentException if the time is negative
+     * @throws InterruptedException if the thread is interrupted while it has to wait; this process still asks for the key
+     */
+    public boolean awaitPromotion(Duration maxWait) throws InterruptedException {
+        return election.candidate.await(this::isWriter, maxWait, !isInsideWrite());
+    }
+
+    private boolean isInsideWrite() {
+        return writes.threads().contains(Thread.currentThread());
+    }
+
+    /**
      * Who writes, with its attributes, as last seen. No I/O.
      *
      * @return empty if nobody was seen to write
@@ -199,7 +230,7 @@ public final class SingleWriter implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (writes.threads().contains(Thread.currentThread())) {
+        if (isInsideWrite()) {
             throw new IllegalStateException(
                     "the single writer of '" + election.key() + "' cannot be closed inside a write of its own");
         }
@@ -230,6 +261,7 @@ public final class SingleWriter implements AutoCloseable {
             try {
                 hasWritten = false;
                 writes.admitUnder(lease);
+                election.candidate.waits.wake();
                 election.candidate.awaitEnd();
             } finally {
                 letWritesEnd(lease);

@@ -17,6 +17,8 @@ final class Callers {
             "internal.election",
             "internal.partitions");
 
+    private static final String LEADERSHIP_WAITS = RECIPES + "internal.election.LeadershipWaits";
+
     private Callers() {}
 
     /** Whether it is a recipe that runs for as long as the application does. Its leases and waits belong to no single test. */
@@ -27,6 +29,11 @@ final class Callers {
     static boolean isLasting(String className) {
         String path = className.replace('$', '.') + ".";
         return LASTING.stream().anyMatch(name -> path.startsWith(RECIPES + name + "."));
+    }
+
+    /** Whether the application waits until an election leads. The election lasts, but this wait has a timeout like any other call. */
+    static boolean isAwaitingLeadership() {
+        return recipes().contains(LEADERSHIP_WAITS);
     }
 
     static boolean isRecipe() {

@@ -51,6 +51,15 @@ final class StalledWaits implements AutoCloseable {
         }
     }
 
+    /**
+     * Watches a wait for an election. Unless that is hopeless, the clock advances in steps, because the election's thread needs real time to act on a grant.
+     */
+    void watchElection(Duration timeout, boolean isHopeless, CompletableFuture<?> ended) {
+        if (timeout.compareTo(ENDLESS) < 0) {
+            watch(isHopeless ? timeout : Durations.min(timeout, PATIENCE), isHopeless, ended);
+        }
+    }
+
     /** Runs a task that is due already if the test does not, and lets no time pass. Closing partitions waits for such tasks. */
     void watchDueTask(CompletableFuture<?> ended) {
         LeaseScheduler.Timer timer = timers.schedule(() -> clock.advance(Duration.ZERO), PATIENCE_FOR_DUE_TASK);

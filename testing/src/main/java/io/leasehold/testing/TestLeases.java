@@ -43,8 +43,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * or another thread moves the clock.
  *
  * <p>If nobody does that, a wait with a timeout still ends: the clock advances to the timeout after five seconds of real time for a key of
- * {@link #takeOver}, and for any other key when the timeout has also passed in real time. Elections, partitions and watches of groups never move the
- * clock. Their tasks that are due already run after a second of real time, so that {@code close()} returns. Thread-safe.
+ * {@link #takeOver}, and for any other key when the timeout has also passed in real time. That includes {@code awaitLeadership} and
+ * {@code awaitPromotion}. Elections, partitions and watches of groups never move the clock by themselves.
+ * Their tasks that are due already run after a second of real time, so that {@code close()} returns. Thread-safe.
  */
 public final class TestLeases implements AutoCloseable {
 
@@ -220,7 +221,9 @@ public final class TestLeases implements AutoCloseable {
         synchronized (opened) {
             opened.add(made);
         }
-        return new TrackedClient(made, waits, this::isTakenOver, usedKeys::add, this::endWithTest).proxy();
+        return new TrackedClient(
+                        made, waits, this::isTakenOver, usedKeys::add, this::endWithTest, ConcurrentHashMap.newKeySet())
+                .proxy();
     }
 
     private boolean isTakenOver(String key) {

@@ -10,6 +10,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -20,13 +21,15 @@ import java.util.function.Predicate;
  * @param isTakenOver whether the test has given that key to the rival
  * @param onUse gets the key of each call that may have reached the store
  * @param onOpen gets what ends each lease, and each wait without a thread
+ * @param lastingKeys collects the keys for which elections and partitions have asked
  */
 record TrackedClient(
         LeaseClient client,
         StalledWaits waits,
         Predicate<String> isTakenOver,
         Consumer<String> onUse,
-        Consumer<Runnable> onOpen)
+        Consumer<Runnable> onOpen,
+        Set<String> lastingKeys)
         implements InvocationHandler {
 
     LeaseClient proxy() {
@@ -39,13 +42,18 @@ record TrackedClient(
         String name = method.getName();
         if (name.equals("equals")) {
             return arguments[0] instanceof Proxy other && equals(Proxy.getInvocationHandler(other));
-        } else if (name.matches("acquire.*|tryAcquire.*") && !Callers.isLastingRecipe()) {
-            return acquire(method, arguments);
+        } else if (name.matches("acquire.*|tryAcquire.*")) {
+            if (!Callers.isLastingRecipe()) {
+                return acquire(method, arguments);
+            }
+            lastingKeys.add(keyOf(arguments));
         }
         Object answer = call(method, arguments);
         if (name.equals("schedule") && Callers.isRecipe()) {
             Duration delay = (Duration) arguments[1];
-            if (!Callers.isLastingRecipe()) {
+            if (Callers.isAwaitingLeadership()) {
+                waits.watchElection(delay, lastingKeys.stream().anyMatch(isTakenOver), (CompletableFuture<?>) answer);
+            } else if (!Callers.isLastingRecipe()) {
                 waits.watchPause(delay, (CompletableFuture<?>) answer);
             } else if (delay.isZero()) {
                 waits.watchDueTask((CompletableFuture<?>) answer);

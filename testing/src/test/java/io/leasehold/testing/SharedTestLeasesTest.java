@@ -16,6 +16,7 @@ import io.leasehold.recipe.LeaseGroup;
 import io.leasehold.recipe.Partitions;
 import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.ScheduledJob;
+import io.leasehold.recipe.SingleWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -200,6 +202,48 @@ class SharedTestLeasesTest {
 
         assertThat(wait).isCompleted();
         assertThat(leases.clock().nanoTime()).isEqualTo(start);
+    }
+
+    @Test
+    void aWaitForThePromotionEndsSoonIfTheKeyWasTakenOver() throws Exception {
+        try (Lease other = leases.takeOver("orders");
+                SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
+            FutureTask<Boolean> wait = awaitPromotion(writer);
+            realTime.advance(Duration.ofSeconds(5));
+            assertThat(wait.get(1, TimeUnit.MINUTES)).isFalse();
+        }
+    }
+
+    @Test
+    void aWaitForThePromotionBehindAHolderAtWorkEndsWithItsTimeoutInRealTime() throws Exception {
+        try (Lease other = leases.another("other").acquire("orders");
+                SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
+            long start = leases.clock().nanoTime();
+            FutureTask<Boolean> wait = awaitPromotion(writer);
+            realTime.advance(Duration.ofSeconds(10));
+            assertThat(Duration.ofNanos(leases.clock().nanoTime() - start)).hasSeconds(10);
+            realTime.advance(MAX_WAIT.minusSeconds(10));
+            assertThat(wait.get(1, TimeUnit.MINUTES)).isFalse();
+        }
+    }
+
+    @Test
+    void aReaderIsPromotedAfterAReleaseAlthoughNoTimePasses() throws Exception {
+        Lease other = leases.another("other").acquire("orders");
+        try (SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
+            FutureTask<Boolean> wait = awaitPromotion(writer);
+            other.close();
+            assertThat(wait.get(10, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    /** Returns when the wait is watched. */
+    private FutureTask<Boolean> awaitPromotion(SingleWriter writer) {
+        int timers = realTime.pendingTasks();
+        FutureTask<Boolean> wait = new FutureTask<>(() -> writer.awaitPromotion(MAX_WAIT));
+        new Thread(wait).start();
+        await().pollInterval(Duration.ofMillis(5)).until(() -> realTime.pendingTasks() > timers);
+        return wait;
     }
 
     @Test

@@ -55,6 +55,7 @@ public final class Candidate {
     private static final Duration MAX_WITHDRAWAL = Duration.ofSeconds(5);
 
     public final BlockedStart blockedStart;
+    public final LeadershipWaits waits;
     private final LeaseClient client;
     private final LeaseSpec spec;
     private final WorkGuard guard;
@@ -74,6 +75,7 @@ public final class Candidate {
         Objects.requireNonNull(guard, "guard is null").requireGuardable(spec);
         this.client = client;
         this.blockedStart = new BlockedStart(client, spec.ttl());
+        this.waits = new LeadershipWaits(client, closed);
         this.spec = spec.onHeldByOther(blockedStart::see);
         this.guard = guard;
         this.listener = listener;
@@ -190,6 +192,7 @@ public final class Candidate {
         leadership = current;
         Duration pause;
         try {
+            waits.wake();
             pause = current.run();
         } catch (RuntimeException | Error e) { // nobody may hold the key without leading
             lease.close();
@@ -324,6 +327,11 @@ public final class Candidate {
     public boolean isLeader() {
         Leadership current = leadership;
         return current != null && current.lease.isHeld();
+    }
+
+    /** Blocks until the condition holds. The election's thread only gets the present answer, because it would wait for itself. */
+    public boolean await(BooleanSupplier leads, Duration maxWait, boolean mayBlock) throws InterruptedException {
+        return waits.await(leads, maxWait, mayBlock && Thread.currentThread() != thread);
     }
 
     public Optional<LeaseRecord> leader() {
