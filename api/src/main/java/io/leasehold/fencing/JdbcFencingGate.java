@@ -32,8 +32,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
- * JdbcFencingGate.on(connection).write(lease.fence(), () -> insertInto(connection, order));
- * connection.commit();
+ * try {
+ *     JdbcFencingGate.on(connection).write(lease.fence(), () -> insertInto(connection, order));
+ *     connection.commit();
+ * } catch (Exception e) {
+ *     connection.rollback(); // or the next commit would include half of this order
+ *     throw e;
+ * }
  * }</pre>
  *
  * <p><b>Transactions.</b> The gate never commits and never rolls back the caller's transaction. A rollback undoes the write and

@@ -28,8 +28,10 @@ import org.slf4j.LoggerFactory;
  * <pre>{@code
  * LeaseGroup readers = LeaseGroup.of(leases, LeaseSpec.of("orders-readers"));
  * try (Lease pin = readers.join(Map.of("snapshot", "17"))) {
- *     read();
- *     pin.requireHeld(Duration.ZERO);
+ *     requireOffered(17); // the cleaner may have withdrawn it before the join
+ *     List<String> rows = query();
+ *     pin.requireHeld(Duration.ZERO); // otherwise the cleaner may have deleted it meanwhile
+ *     show(rows);
  * }
  * }</pre>
  *

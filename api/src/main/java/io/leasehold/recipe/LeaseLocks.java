@@ -10,13 +10,14 @@ import java.util.function.Function;
  * Gives a re-entrant lock for each key, as Redisson's {@code getLock} does. Keep one object, and share it between threads.
  *
  * <pre>{@code
- * LeaseLocks locks = LeaseLocks.of(leases, id -> LeaseSpec.of("order/" + id).shortLived());
+ * LeaseLocks locks =
+ *         LeaseLocks.of(leases, id -> LeaseSpec.of("order/" + id).shortLived());
  *
- * locks.get(id).lock();
+ * locks.get(orderId).lock();
  * try {
- *     ship(id, locks.get(id).fence());
+ *     ship(orderId, locks.get(orderId).fence());
  * } finally {
- *     locks.get(id).unlock();
+ *     locks.get(orderId).unlock();
  * }
  * }</pre>
  *

@@ -21,7 +21,8 @@ import java.util.concurrent.locks.ReadWriteLock;
  * {@link ReadWriteLeases} behind the methods of a {@link ReadWriteLock}. Get it from {@link ReadWriteLeases#asLock()}, and share it between threads.
  *
  * <pre>{@code
- * LeaseReadWriteLock orders = ReadWriteLeases.of(leases, LeaseSpec.of("orders-db")).asLock();
+ * LeaseReadWriteLock orders =
+ *         ReadWriteLeases.of(leases, LeaseSpec.of("orders-db")).asLock();
  * orders.writeLock().lock();
  * try {
  *     gate.write(orders.fence(), () -> update());

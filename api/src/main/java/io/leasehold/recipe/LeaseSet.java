@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * The leases of several keys: all or none, with one timeout.
  *
  * <pre>{@code
- * try (LeaseSet both = LeaseSet.acquire(leases, List.of(LeaseSpec.of("account/7"), LeaseSpec.of("account/9")), timeout)) {
+ * List<LeaseSpec> accounts = List.of(LeaseSpec.of("account/7"), LeaseSpec.of("account/9"));
+ * try (LeaseSet both = LeaseSet.acquire(leases, accounts, maxWait)) {
  *     transfer(both.get("account/7").fence(), both.get("account/9").fence());
  * }
  * }</pre>

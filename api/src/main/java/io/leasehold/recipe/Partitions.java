@@ -35,12 +35,13 @@ import org.slf4j.LoggerFactory;
  * partitions than it must.
  *
  * <pre>{@code
- * try (Partitions outbox = Partitions.start(leases, LeaseSpec.of("outbox"), 64, (partition, lease) -> {
+ * Partitions outbox = Partitions.start(leases, LeaseSpec.of("outbox"), 64, (partition, lease) -> {
  *     while (!Thread.currentThread().isInterrupted()) {
  *         relayBatch(partition, lease.fence());
  *     }
- * })) {
- *     ...
+ * });
+ * try (outbox) {
+ *     shutdown.await(); // your application runs
  * }
  * }</pre>
  *

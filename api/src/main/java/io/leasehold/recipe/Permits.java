@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  * <pre>{@code
  * Permits exports = Permits.of(leases, LeaseSpec.of("exports"), 3);
  * try (Lease permit = exports.acquire(maxWait)) {
- *     export();
+ *     export(permit.fence());
  * }
  * }</pre>
  *

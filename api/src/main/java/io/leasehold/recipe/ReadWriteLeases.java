@@ -23,11 +23,12 @@ import java.util.concurrent.locks.ReadWriteLock;
  *
  * <pre>{@code
  * ReadWriteLeases orders = ReadWriteLeases.of(leases, LeaseSpec.of("orders-db"));
- * try (Lease read = orders.acquireRead(timeout)) {
- *     rows = query();
- *     read.requireHeld(Duration.ZERO);     // otherwise a writer may have changed the rows meanwhile
+ * try (Lease read = orders.acquireRead(maxWait)) {
+ *     List<String> rows = query();
+ *     read.requireHeld(Duration.ZERO); // otherwise a writer may have changed the rows meanwhile
+ *     show(rows);
  * }
- * try (Lease write = orders.acquireWrite(timeout)) {
+ * try (Lease write = orders.acquireWrite(maxWait)) {
  *     gate.write(write.fence(), () -> update());
  * }
  * }</pre>

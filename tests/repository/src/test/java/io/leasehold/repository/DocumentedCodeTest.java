@@ -30,6 +30,8 @@ class DocumentedCodeTest {
             Pattern.compile("^ *(\\$ |\\./|(mvn|java|docker|leasehold) )", Pattern.MULTILINE);
     private static final Pattern EXCERPT =
             Pattern.compile("<!-- (\\S+) -->\n```(?:java|kotlin)\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern JAVADOC_EXAMPLE =
+            Pattern.compile("<pre>(?:\\{@code\n)?(.*?)(?: *\\* \\})?</pre>", Pattern.DOTALL);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!http)([^)#]*)(?:#([^)]*))?\\)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)$", Pattern.MULTILINE);
     private static final Path ROOT = Path.of("../..");
@@ -74,13 +76,31 @@ class DocumentedCodeTest {
         String text = Files.readString(document);
         List<MatchResult> excerpts = EXCERPT.matcher(text).results().toList();
         for (MatchResult excerpt : excerpts) {
-            String shown = excerpt.group(2); // a page may leave out the indentation of the enclosing classes
-            assertThat(Files.readString(ROOT.resolve(excerpt.group(1))))
-                    .containsAnyOf(shown, indented(shown, 4), indented(shown, 8));
+            requireExcerpt(excerpt.group(2), ROOT.resolve(excerpt.group(1)));
         }
         assertThat(BLOCK.matcher(text).results().filter(block -> block.group(1).matches("java|kotlin")))
                 .as("blocks of code; each needs a comment that names the file it is from, or a form of ShownCode")
                 .hasSize(excerpts.size() + ShownCode.in(document).size());
+    }
+
+    @Test
+    void eachJavadocExampleOfTheRecipesAndGatesStandsInItsTest() throws IOException {
+        List<String> examples = MainSources.files("api").stream()
+                .filter(file ->
+                        file.getParent().endsWith("recipe") || file.getParent().endsWith("fencing"))
+                .flatMap(file -> JAVADOC_EXAMPLE.matcher(MainSources.text(file)).results())
+                .map(example -> example.group(1).replaceAll("(?m)^ *\\* ?", ""))
+                .toList();
+        assertThat(examples).anyMatch(code -> code.contains("SingleWriter.open"));
+        assertThat(examples).anyMatch(code -> code.contains("JdbcFencingGate.on"));
+        for (String example : examples) {
+            requireExcerpt(example, Path.of("src/test/java/io/leasehold/repository/JavadocExamplesTest.java"));
+        }
+    }
+
+    /** An excerpt may leave out the indentation of the enclosing classes. */
+    private static void requireExcerpt(String shown, Path file) throws IOException {
+        assertThat(Files.readString(file)).containsAnyOf(shown, indented(shown, 4), indented(shown, 8));
     }
 
     private static String indented(String code, int spaces) {
