@@ -225,6 +225,16 @@ class OperatorCommandsTest {
         }
     }
 
+    @Test
+    void theExampleOfWatchShowsTheStateBesideTheHolderBecauseAFreeKeyKeepsThat() throws InterruptedException {
+        acquire("k").close();
+        assertThat(Invocation.of("inspect", "--json", "--provider", provider, "k")
+                        .out())
+                .contains("\"state\":\"free\"", "\"holder\":");
+        assertThat(Invocation.of("watch", "--help").out())
+                .containsPattern("(?m)^ *leasehold watch .*\\.state.*\\.holder.*'$");
+    }
+
     private static void awaitState(RunningCommand watch, String state) {
         await().atMost(PATIENCE).until(() -> watch.out().contains("\"state\":\"" + state + "\"") || !watch.isAlive());
         assertThat(watch.out()).as(watch.err()).contains("\"state\":\"" + state + "\"");

@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
         header = "Show each change of KEY until you interrupt it.",
         description = """
                 Prints the current state, and then one line for each change. If the state changes twice in a short time, \
-                the first change may be left out.""",
-        footer = "  leasehold watch --json leader | jq -r .holder")
+                the first change may be left out. A key that is free still names its last holder, so read the state too.""",
+        footer = "  leasehold watch --json leader | jq -r '[.state, .holder] | @tsv'")
 public final class WatchCommand extends ProviderCommand {
 
     @Parameters(paramLabel = "KEY", description = "The key.")
