@@ -241,7 +241,8 @@ final class Drill implements AutoCloseable {
         long run = nextNight();
         expected.add(run);
         fire(first, run);
-        awaitTheWork();
+        awaitTheCalls();
+        requireEachDoneOnce(); // a job runs inside its call, so a run that is missing now was skipped
         beforeTheLateInstance.run();
         fire(1 - first, run);
         awaitTheWork();
@@ -252,6 +253,30 @@ final class Drill implements AutoCloseable {
         ZonedDateTime next = now.plusDays(1).with(LocalTime.of(3, 0));
         clock.advance(Duration.between(now, next));
         return next.toEpochSecond();
+    }
+
+    /** Drills a job whose instances have no scheduled time in common: the second fires half a period after the first. */
+    void runJobEvery(Duration period) throws Exception {
+        runJobEvery(period, period.dividedBy(2));
+    }
+
+    /** Requires that a job is done once in each period, although the second instance fires later than the first. Closes the drill. */
+    void runJobEvery(Duration period, Duration lateBy) throws Exception {
+        try (this) {
+            clock.advance(period.minusMillis(clock.wallMillis() % period.toMillis()));
+            for (long run = 1; run <= ORDERS; run++) {
+                expected.add(run);
+                fireAndAdvance(0, run, lateBy);
+                fireAndAdvance(1, run, period.minus(lateBy));
+            }
+        }
+        requireEachDoneOnce();
+    }
+
+    private void fireAndAdvance(int node, long run, Duration time) throws Exception {
+        instances().get(node).serve(run); // on this thread, so that no time passes during the call
+        awaitIdleThreads();
+        clock.advance(time);
     }
 
     private void fire(int node, long run) {
@@ -287,6 +312,23 @@ final class Drill implements AutoCloseable {
 
     List<DrillInstance> instances() {
         return nodes.stream().map(Node::instance).toList();
+    }
+
+    DrillWork work() {
+        return work;
+    }
+
+    /** Begins a call, and returns when its work is held up. */
+    void holdUp(DrillWork.Task call) throws Exception {
+        work.holdUpNext(1);
+        inBackground(call);
+        passUntil("the work begins", work::isHeldUp);
+    }
+
+    /** Lets the work go on that was held up, and waits for all calls. */
+    void letGo() throws Exception {
+        work.letGo();
+        awaitTheCalls();
     }
 
     /** Returns when all leases have expired. */
@@ -344,7 +386,7 @@ final class Drill implements AutoCloseable {
         });
     }
 
-    private void inBackground(DrillWork.Task task) {
+    void inBackground(DrillWork.Task task) {
         calls.add(threads.submit(() -> {
             task.run();
             return null;

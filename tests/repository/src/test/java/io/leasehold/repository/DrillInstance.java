@@ -42,7 +42,7 @@ public abstract class DrillInstance {
 
     public void start() throws Exception {}
 
-    /** Handles a request for an order, or the scheduled run of this epoch second. By default, it leaves the order to a consumer. */
+    /** Handles a request for an order, or the scheduled run of this epoch second or number. By default, it leaves the order to a consumer. */
     public void serve(long order) throws Exception {
         setup.work().send(order);
     }

@@ -1,11 +1,18 @@
 package io.leasehold.repository;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.manifest.ManifestStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -104,8 +111,64 @@ class FencingDrillsTest {
 
     @Test
     void aSingleWriter() throws Exception {
+        PageCode code = singleWriter().with("""
+                public Object read() throws Exception { return Files.size(directory.resolve("orders")); }
+                """);
+        new Drill(code, directory, FencingGate.inMemory()).runFencedWrites();
+    }
+
+    @Test
+    void noOlderWriterChangesWhatANewWriterHasRead() throws Exception {
+        writeLateBeforeTheSuccessorWrites(singleWriter());
+    }
+
+    @Test
+    void aWriterThatDoesNotEnterTheGateIsNoticed() throws Exception {
+        PageCode code = singleWriter().replacing("gate.enter\\(fence\\);", "");
+        assertThatThrownBy(() -> writeLateBeforeTheSuccessorWrites(code))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("the stored orders, which the new writer has already read");
+    }
+
+    /** The successor only reads, because its first write would close the gate even if its promotion has not. */
+    private void writeLateBeforeTheSuccessorWrites(PageCode singleWriter) throws Exception {
+        PageCode code = singleWriter.with("""
+                public Object read() throws Exception { return writer.isWriter() ? Optional.of(Files.size(directory.resolve("orders"))) : Optional.empty(); }
+                """);
+        try (Drill drill = new Drill(code, directory, FencingGate.inMemory())) {
+            List<DrillInstance> both = drill.instances();
+            drill.passUntil("a writer is promoted", () -> isWriter(both.get(0)) || isWriter(both.get(1)));
+            int old = isWriter(both.get(0)) ? 0 : 1;
+            DrillInstance successor = both.get(1 - old);
+            AtomicInteger refused = new AtomicInteger();
+            drill.holdUp(() -> {
+                try {
+                    both.get(old).serve(1);
+                } catch (StaleTokenException e) {
+                    refused.incrementAndGet();
+                }
+            });
+            drill.beginOutage();
+            drill.endOutage(1 - old);
+            drill.passUntil("the successor is promoted", () -> isWriter(successor));
+            Object atPromotion = successor.read();
+            drill.letGo();
+
+            assertThat(successor.read())
+                    .as("the stored orders, which the new writer has already read")
+                    .isEqualTo(atPromotion);
+            assertThat(refused).as("late writes that the gate has refused").hasValue(1);
+        }
+    }
+
+    private static boolean isWriter(DrillInstance instance) throws Exception {
+        return !instance.read().equals(Optional.empty());
+    }
+
+    /** The drill holds a write up just before the gate. */
+    private PageCode singleWriter() throws Exception {
         Files.createFile(directory.resolve("orders"));
-        PageCode code = PageCode.of("single-writer", "openOrders")
+        return PageCode.of("single-writer", "openOrders")
                 .replacing("fence -> (.*)\\);", "fence -> { work.beginIgnoringInterrupt(); return $1; });")
                 .replacing("CREATE|APPEND", "StandardOpenOption.$0")
                 .with("""
@@ -123,9 +186,7 @@ class FencingDrillsTest {
                         oneAtATime.release();
                     }
                 }
-                public Object read() throws Exception { return Files.size(directory.resolve("orders")); }
                 """);
-        new Drill(code, directory, FencingGate.inMemory()).runFencedWrites();
     }
 
     @Test

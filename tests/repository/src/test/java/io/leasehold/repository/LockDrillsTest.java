@@ -1,6 +1,12 @@
 package io.leasehold.repository;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.LeaseLostException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -106,5 +112,47 @@ class LockDrillsTest {
                 void replacePrices(Fence fence) { work.begin(); }
                 """);
         new Drill(code, directory).runOrders();
+    }
+
+    @Test
+    void aReaderThatLosesItsLeaseReturnsNoMixedPrices() throws Exception {
+        importDuringARead(PageCode.of("permits-and-read-write-locks", "ReadWriteLeases.of"));
+    }
+
+    @Test
+    void aReaderThatDoesNotCheckItsLeaseIsNoticed() {
+        PageCode code = PageCode.of("permits-and-read-write-locks", "ReadWriteLeases.of")
+                .replacing("read.requireHeld.*", "");
+        assertThatThrownBy(() -> importDuringARead(code))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("the price lists that callers got");
+    }
+
+    /** Holds a reader up between two rows, until it has lost its lease and the other instance has replaced both. */
+    private void importDuringARead(PageCode prices) throws Exception {
+        PageCode code = prices.with("""
+                static volatile String row = "old";
+                public void serve(long order) throws Exception { importPrices(Duration.ofMinutes(5)); work.finish(order); }
+                public Object read() throws Exception { return priceList(Duration.ofMinutes(5)); }
+                List<String> readPrices() { String first = row; work.begin(); return List.of(first, row); }
+                void replacePrices(Fence fence) { row = "new"; }
+                """);
+        List<Object> answers = new CopyOnWriteArrayList<>();
+        try (Drill drill = new Drill(code, directory)) {
+            DrillInstance reader = drill.instances().get(0);
+            drill.holdUp(() -> {
+                try {
+                    answers.add(reader.read());
+                } catch (LeaseLostException e) {
+                    answers.add(reader.read()); // the caller asks again
+                }
+            });
+            drill.beginOutage();
+            drill.endOutage(1);
+            drill.inBackground(() -> drill.instances().get(1).serve(1));
+            drill.passUntil("the prices are replaced", () -> drill.work().done().contains(1L));
+            drill.letGo();
+        }
+        assertThat(answers).as("the price lists that callers got").containsExactly(List.of("new", "new"));
     }
 }
