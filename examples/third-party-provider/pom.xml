@@ -19,7 +19,7 @@
   <repositories>
     <repository>
       <id>leasehold-checkout</id>
-      <url>file://${project.basedir}/../../target/repository</url>
+      <url>${project.baseUri}../../target/repository</url>
       <snapshots>
         <updatePolicy>always</updatePolicy>
       </snapshots>

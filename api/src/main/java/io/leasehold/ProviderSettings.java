@@ -129,6 +129,10 @@ public final class ProviderSettings {
         if (userInfo != null) {
             builder.userInfo(decoded(userInfo));
         }
+        if (builder.scheme.equals("file") && hosts != null && hosts.matches("[A-Za-z]:(\\\\.*)?")) {
+            throw new IllegalArgumentException(
+                    "a file: URI has a Windows drive in the place of a host; it needs the form file:///C:/leases");
+        }
         if (hosts != null && !hosts.isEmpty()) {
             builder.hosts(hosts.split(",", -1));
         } else if (userInfo != null) {

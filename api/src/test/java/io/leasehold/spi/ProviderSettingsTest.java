@@ -140,6 +140,20 @@ class ProviderSettingsTest {
                 .withMessageContaining("host or host:port");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"file://C:\\leases", "file://c:/leases", "file://C:\\Users\\Ann Lee\\Temp\\/leases"})
+    void aWindowsDriveInThePlaceOfAHostIsRefusedWithTheRightForm(String uri) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ProviderSettings.parse(uri))
+                .withMessageEndingWith("it needs the form file:///C:/leases");
+    }
+
+    @Test
+    void aWindowsDriveMayBeginThePath() {
+        assertThat(ProviderSettings.parse("file:///C:/leases").path()).isEqualTo("/C:/leases");
+        assertThat(ProviderSettings.parse("file:C:\\leases").path()).isEqualTo("C:\\leases");
+    }
+
     @Test
     void builderReadsTheSameAsTheUri() {
         ProviderSettings built = ProviderSettings.of("redis")

@@ -140,7 +140,8 @@ public final class FileProviderFactory extends RecordStoreFactory {
         boolean named = settings.hosts().isEmpty() && settings.userInfo().isEmpty() && !text.isEmpty();
         if (!named || !Path.of(text).isAbsolute()) {
             throw new IllegalArgumentException("'" + settings
-                    + "' is not the absolute path of a directory; it needs the form file:///var/lib/app/leases");
+                    + "' is not the absolute path of a directory; it needs the form file:///var/lib/app/leases,"
+                    + " or on Windows file:///C:/leases");
         }
         Path path = Path.of(text);
         requireNoTwin(path);

@@ -111,8 +111,12 @@ public abstract class ProviderCommand extends BaseCommand {
     protected final String resolve(String parameter, Map<String, String> environment) {
         Optional<String> given = named(parameter, environment);
         usesDefault = given.isEmpty();
-        return given.map(ProviderSettings::strip)
-                .orElseGet(() -> "file://" + encode(stateDirectory(environment) + "/leases"));
+        return given.map(ProviderSettings::strip).orElseGet(() -> defaultStore(environment));
+    }
+
+    private static String defaultStore(Map<String, String> environment) {
+        String path = encode(stateDirectory(environment) + "/leases");
+        return (path.startsWith("/") ? "file://" : "file:") + path; // behind two slashes, a Windows drive is a host
     }
 
     /** The URI that the user gave: as a parameter, by an option or by the environment. */

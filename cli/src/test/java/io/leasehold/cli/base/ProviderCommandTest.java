@@ -3,6 +3,7 @@ package io.leasehold.cli.base;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.leasehold.ProviderSettings;
 import io.leasehold.TextFile;
 import io.leasehold.cli.show.ListCommand;
 import java.io.IOException;
@@ -22,6 +23,13 @@ class ProviderCommandTest {
     void theDefaultIsTheUsersStateDirectory() {
         assertThat(command.resolve("", Map.of("HOME", "/home/ann")))
                 .isEqualTo("file:///home/ann/.local/state/leasehold/leases");
+    }
+
+    @Test
+    void theDefaultMayBeOnAWindowsDrive() {
+        ProviderSettings store = ProviderSettings.parse(command.resolve("", Map.of("HOME", "C:\\Users\\Ann Lee")));
+        assertThat(store.hosts()).isEmpty();
+        assertThat(store.path()).isEqualTo("C:\\Users\\Ann Lee/.local/state/leasehold/leases");
     }
 
     @Test
