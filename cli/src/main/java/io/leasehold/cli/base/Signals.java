@@ -32,8 +32,16 @@ public final class Signals {
         }
     }
 
-    /** Handles the signals of this process from now on, and interrupts the current thread if one comes too early. */
+    /**
+     * Handles the signals of this process from now on, and interrupts the current thread if one comes too early.
+     *
+     * @throws UnsupportedOperationException on Windows
+     */
     public Signals() {
+        if (System.getProperty("os.name", "").startsWith("Windows")) {
+            throw new UnsupportedOperationException(
+                    "on Windows, this command needs WSL (Windows Subsystem for Linux), because it uses POSIX signals");
+        }
         this.waiting = Thread.currentThread();
         ENDING.forEach(this::handle);
         OTHERS.forEach(this::handle);

@@ -43,6 +43,7 @@ public final class ElectCommand extends LeasedCommand {
     public Integer call() throws InterruptedException {
         validate();
         Arguments.requireAtLeast(Duration.ZERO, "--rest", rest);
+        Signals signals = new Signals(); // first: on Windows, the search for the program would hide the real cause
         String program = command.get(0);
         if (!Shell.isProgram(program)) {
             console.tell(
@@ -50,7 +51,6 @@ public final class ElectCommand extends LeasedCommand {
                     Map.of("error", "NotFound", "exitCode", ExitCode.NOT_FOUND));
             return ExitCode.NOT_FOUND;
         }
-        Signals signals = new Signals();
         while (true) {
             leadOnce(signals);
             signals.throwIfReceived();
