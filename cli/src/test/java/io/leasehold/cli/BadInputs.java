@@ -4,6 +4,7 @@ import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.cli.exec.NoSessionWarning;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -169,7 +170,8 @@ final class BadInputs {
         }
         return new BadInput(input, "`leasehold " + args[0] + "`", names, () -> {
             Invocation invocation = Invocation.of(all.toArray(String[]::new));
-            return "exit " + invocation.exitCode() + ": " + invocation.err().strip();
+            return "exit " + invocation.exitCode() + ": "
+                    + NoSessionWarning.removeIfDue(invocation.err()).strip();
         });
     }
 

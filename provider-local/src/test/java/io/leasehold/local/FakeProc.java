@@ -12,7 +12,7 @@ final class FakeProc {
     private final Path root;
 
     FakeProc(Path root) throws IOException {
-        this.root = root;
+        this.root = root.toRealPath(); // as in mountinfo; the temporary directory of macOS is behind a link
         Files.createDirectories(root.resolve("sys/kernel/random"));
         Files.createDirectories(root.resolve("self/ns"));
         boot(BOOT);

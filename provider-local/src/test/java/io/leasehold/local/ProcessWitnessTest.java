@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +29,13 @@ class ProcessWitnessTest {
     @Test
     void theIdentityNamesBootNamespacesPidAndStart() throws Exception {
         assertThat(witness(new FakeProc(root)).identity()).contains("linux:" + SCOPE + ":" + FakeProc.own() + ":1000");
+    }
+
+    /** The temporary directory of macOS is behind a link. */
+    @Test
+    void theTableMayBeBehindALink() throws Exception {
+        Path link = Files.createSymbolicLink(root.resolve("var"), Files.createDirectory(root.resolve("private")));
+        assertThat(witness(new FakeProc(link)).identity()).isPresent();
     }
 
     @Test
