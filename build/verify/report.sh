@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Makes what ./verify prints from the whole output of its steps.
+# Makes what ./verify and build/install print from the whole output of their steps.
 
 # Between these two lines, a step's output is Maven's.
 maven_begins='verify: Maven begins'
@@ -33,6 +33,14 @@ row() {
 # Each failed test of the step $1 with the beginning of its error, and each failed check. Of another program, its last words.
 failures_of() {
   printf '\nverify: %s failed; its whole output is in target/verify/%s.log\n' "$1" "$1"
+  errors_in "${logs:?}/$1.log"
+  sed -n 's/.*<<< FAILURE! -- in \([^$]*\).*/\1/p' "$logs/$1.log" | sort -u | while IFS= read -r class; do
+    logs_of_class "$class" "$logs/$1.begun"
+  done
+}
+
+# Shows the errors in the log $1, or its end if it has none of a known form.
+errors_in() {
   awk '
     /^The logs of .* are in / { print; found = 1; next }
     /^\[(ERROR|WARNING)\] .*\.java:\[/ { print; next }
@@ -41,10 +49,7 @@ failures_of() {
     /^\[INFO\]/ { left = 0 }
     /^\tat (org\.junit|org\.apache\.maven|java\.base)/ { next }
     left-- > 0 { print; found = 1 }
-    END { exit !found }' "${logs:?}/$1.log" || tail -n 40 "$logs/$1.log"
-  sed -n 's/.*<<< FAILURE! -- in \([^$]*\).*/\1/p' "$logs/$1.log" | sort -u | while IFS= read -r class; do
-    logs_of_class "$class" "$logs/$1.begun"
-  done
+    END { exit !found }' "$1" || tail -n 40 "$1"
 }
 
 # Names the logs that the test class $1 has written since the file $2 was, with the seeds and the servers' logs that they name.
