@@ -41,7 +41,7 @@ programs_of() {
   consumers) echo etcd redis-server mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;
   package) echo help2man mmdebstrap etcd ip ;;
   bundle) echo git gpg gpg-agent ;;
-  documents) programs_of servers && echo ip curl ;;
+  documents) programs_of servers && echo ip curl rabbitmq-server ;;
   release | providers) programs_of documents && echo shellcheck iptables mysqld pgbouncer pgpool valkey-server nats-server help2man mmdebstrap git gpg gpg-agent ;;
   *) return 1 ;;
   esac

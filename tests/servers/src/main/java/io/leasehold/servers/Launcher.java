@@ -3,7 +3,9 @@ package io.leasehold.servers;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,5 +126,12 @@ public abstract class Launcher {
     /** Returns the directory that {@link ServerProcess#copyData()} copies. It holds no log, which a restore would replace. */
     Path data() {
         return directory.resolve("data");
+    }
+
+    /** Returns the text of a script among the resources of this package. */
+    static String script(String name) throws IOException {
+        try (InputStream text = Objects.requireNonNull(Launcher.class.getResourceAsStream(name), name)) {
+            return new String(text.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 }

@@ -2,15 +2,12 @@ package io.leasehold.servers;
 
 import io.leasehold.tck.ServerProcess.Readiness;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Starts a SQL server by its script. The server is ready when it takes a JDBC connection, so the caller's class path needs the driver.
@@ -42,19 +39,13 @@ public abstract class SqlLauncher extends Launcher {
         } catch (SQLException e) {
             throw new IllegalStateException("the class path has no driver for " + uri(port), e);
         }
-        String script = read("prepared.sh") + read(product + ".sh");
+        String script = script("prepared.sh") + script(product + ".sh");
         Path archives = Directories.create(Directories.checkout().resolve("tests/servers/target/prepared"));
         // A script that has changed may create other data.
         environment.put("PREPARED", archives + "/" + product + "-" + Integer.toHexString(script.hashCode()));
         List<String> command = new ArrayList<>(List.of("sh", "-c", script, data().toString()));
         command.addAll(arguments(port));
         return command;
-    }
-
-    private static String read(String script) throws IOException {
-        try (InputStream text = Objects.requireNonNull(SqlLauncher.class.getResourceAsStream(script), script)) {
-            return new String(text.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 
     @Override
