@@ -24,6 +24,7 @@
     <maven.source.skip>true</maven.source.skip>
     <activemq.version>6.1.8</activemq.version>
     <archunit.version>1.5.0</archunit.version>
+    <spring-amqp.version>3.2.12</spring-amqp.version>
     <spring-kafka.version>3.3.16</spring-kafka.version>
   </properties>
 
@@ -153,6 +154,27 @@
         <exclusion>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-streams-test-utils</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.amqp</groupId>
+      <artifactId>spring-rabbit</artifactId>
+      <version>${spring-amqp.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- Spring Integration brings these. -->
+        <exclusion>
+          <groupId>org.springframework</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.springframework.retry</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.micrometer</groupId>
+          <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

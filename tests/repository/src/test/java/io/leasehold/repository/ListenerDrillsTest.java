@@ -72,6 +72,8 @@ class ListenerDrillsTest {
                 "earliest",
                 "spring.kafka.consumer.heartbeat-interval",
                 "200ms",
+                "spring.kafka.listener.ack-mode",
+                PageCode.property(PAGE, "spring.kafka.listener.ack-mode"),
                 "spring.kafka.listener.immediate-stop",
                 topic.equals("payments") ? PageCode.property(PAGE, "spring.kafka.listener.immediate-stop") : "false");
         try (KafkaProducer<String, String> producer = new KafkaProducer<>(
