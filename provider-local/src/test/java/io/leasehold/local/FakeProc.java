@@ -12,7 +12,8 @@ final class FakeProc {
     private final Path root;
 
     FakeProc(Path root) throws IOException {
-        this.root = root.toRealPath(); // as in mountinfo; the temporary directory of macOS is behind a link
+        // the real path, as in mountinfo: the temporary directory of macOS is behind a link
+        this.root = Files.createDirectories(root).toRealPath();
         Files.createDirectories(root.resolve("sys/kernel/random"));
         Files.createDirectories(root.resolve("self/ns"));
         boot(BOOT);

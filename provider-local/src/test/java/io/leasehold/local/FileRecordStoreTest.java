@@ -57,10 +57,12 @@ class FileRecordStoreTest {
     private static final String KEY = "orders-db";
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @TempDir
     private Path directory;
-
     private final List<FileRecordStore> opened = new ArrayList<>();
+
+    FileRecordStoreTest(@TempDir Path temporary) throws IOException {
+        directory = temporary.toRealPath(); // errors name the real path
+    }
 
     private FileRecordStore open() throws IOException {
         return open(LeaseDirectory.Disk.REAL);

@@ -12,22 +12,35 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(OS.LINUX)
 class SessionScriptTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+    @TempDir
+    Path directory;
+
+    @Test
+    @EnabledIf("io.leasehold.cli.exec.ChildInSession#isPossible")
+    void aProcessThatCannotBeStoppedIsNamedBeforeTheLeaseIsLost() throws IOException, InterruptedException {
+        requireNamedBy("bash -p");
+    }
+
+    @Test
+    @Tag("servers")
+    void busyBoxNamesItToo() throws IOException, InterruptedException {
+        requireNamedBy("busybox sh");
+    }
+
     /** The process refuses signals, as one of another user does. */
-    @ParameterizedTest
-    @ValueSource(strings = {"bash -p", "busybox sh"})
-    void aProcessThatCannotBeStoppedIsNamedBeforeTheLeaseIsLost(String shell, @TempDir Path directory)
-            throws IOException, InterruptedException {
+    private void requireNamedBy(String shell) throws IOException, InterruptedException {
         Path err = directory.resolve("guard.log");
         Process job = new ProcessBuilder("setsid", "sleep", "300").start();
         List<String> line = new ArrayList<>(List.of(shell.split(" ")));
