@@ -171,7 +171,10 @@ public final class LeaderElection implements AutoCloseable {
 
     /**
      * Blocks until this process leads. This is for tests and one-off programs. A leader's work belongs in its callbacks, because only they are
-     * stopped when the leadership ends. They may not have begun when this method returns.
+     * stopped when the leadership ends.
+     *
+     * <p><b>This does not wait for the callbacks.</b> If you close the election right after it, they are interrupted or never run. To wait for their
+     * work, let them complete a future. After {@link #resign()} or {@link #handOver}, first wait for that result: until then, this process still leads.
      *
      * <p>False means that this process is a standby, which is no error: it stays a candidate, and can be elected at any time until you close the
      * election. So do not let a service wait here before it reports that it is ready.

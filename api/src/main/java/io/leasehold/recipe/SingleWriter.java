@@ -144,7 +144,8 @@ public final class SingleWriter implements AutoCloseable {
 
     /**
      * Blocks until this process is the writer, which is after {@link Listener#onPromoted} has returned. This is for tests and one-off programs. What a
-     * service does as the writer belongs in its listener, which is told of each promotion and demotion.
+     * service does as the writer belongs in its listener, which is told of each promotion and demotion. After {@link #resign()} or {@link #handOver},
+     * first wait for that result: until then, this process may still be the writer.
      *
      * <p>False means that this process is a standby, which is no error: it stays a reader, and can be promoted at any time until you close it. So do
      * not let a service wait here before it reports that it is ready.

@@ -56,7 +56,9 @@ final class StalledWaits implements AutoCloseable {
      */
     void watchElection(Duration timeout, boolean isHopeless, CompletableFuture<?> ended) {
         if (timeout.compareTo(ENDLESS) < 0) {
-            watch(isHopeless ? timeout : Durations.min(timeout, PATIENCE), isHopeless, ended);
+            // each later step is one PATIENCE long, so the last one ends at the timeout
+            Duration firstStep = Duration.ofNanos((timeout.toNanos() - 1) % PATIENCE.toNanos() + 1);
+            watch(isHopeless ? timeout : firstStep, isHopeless, ended);
         }
     }
 

@@ -44,8 +44,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  *
  * <p>If nobody does that, a wait with a timeout still ends: the clock advances to the timeout after five seconds of real time for a key of
  * {@link #takeOver}, and for any other key when the timeout has also passed in real time. That includes {@code awaitLeadership} and
- * {@code awaitPromotion}. Elections, partitions and watches of groups never move the clock by themselves.
- * Their tasks that are due already run after a second of real time, so that {@code close()} returns. Thread-safe.
+ * {@code awaitPromotion}, which end that early only if all keys of the client's elections were taken over. Elections, partitions and watches of groups
+ * never move the clock by themselves. Their tasks that are due already run after a second of real time, so that {@code close()} returns. Thread-safe.
  */
 public final class TestLeases implements AutoCloseable {
 

@@ -52,7 +52,8 @@ record TrackedClient(
         if (name.equals("schedule") && Callers.isRecipe()) {
             Duration delay = (Duration) arguments[1];
             if (Callers.isAwaitingLeadership()) {
-                waits.watchElection(delay, lastingKeys.stream().anyMatch(isTakenOver), (CompletableFuture<?>) answer);
+                boolean isHopeless = lastingKeys.stream().allMatch(isTakenOver); // the awaited key is one of them
+                waits.watchElection(delay, isHopeless, (CompletableFuture<?>) answer);
             } else if (!Callers.isLastingRecipe()) {
                 waits.watchPause(delay, (CompletableFuture<?>) answer);
             } else if (delay.isZero()) {

@@ -208,7 +208,7 @@ class SharedTestLeasesTest {
     void aWaitForThePromotionEndsSoonIfTheKeyWasTakenOver() throws Exception {
         try (Lease other = leases.takeOver("orders");
                 SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
-            FutureTask<Boolean> wait = awaitPromotion(writer);
+            FutureTask<Boolean> wait = awaitPromotion(writer, MAX_WAIT);
             realTime.advance(Duration.ofSeconds(5));
             assertThat(wait.get(1, TimeUnit.MINUTES)).isFalse();
         }
@@ -219,7 +219,7 @@ class SharedTestLeasesTest {
         try (Lease other = leases.another("other").acquire("orders");
                 SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
             long start = leases.clock().nanoTime();
-            FutureTask<Boolean> wait = awaitPromotion(writer);
+            FutureTask<Boolean> wait = awaitPromotion(writer, MAX_WAIT);
             realTime.advance(Duration.ofSeconds(10));
             assertThat(Duration.ofNanos(leases.clock().nanoTime() - start)).hasSeconds(10);
             realTime.advance(MAX_WAIT.minusSeconds(10));
@@ -228,19 +228,35 @@ class SharedTestLeasesTest {
     }
 
     @Test
+    void theTakeoverOfAnotherElectionsKeyDoesNotShortenAWait() throws Exception {
+        leases.takeOver("invoices");
+        SingleWriter.open(client, LeaseSpec.of("invoices")).close();
+        try (Lease other = leases.another("other").acquire("orders");
+                SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
+            long start = leases.clock().nanoTime();
+            FutureTask<Boolean> wait = awaitPromotion(writer, Duration.ofSeconds(12));
+            realTime.advance(Duration.ofSeconds(10));
+            assertThat(Duration.ofNanos(leases.clock().nanoTime() - start)).hasSeconds(7);
+            realTime.advance(Duration.ofSeconds(5));
+            assertThat(wait.get(1, TimeUnit.MINUTES)).isFalse();
+            assertThat(Duration.ofNanos(leases.clock().nanoTime() - start)).hasSeconds(12);
+        }
+    }
+
+    @Test
     void aReaderIsPromotedAfterAReleaseAlthoughNoTimePasses() throws Exception {
         Lease other = leases.another("other").acquire("orders");
         try (SingleWriter writer = SingleWriter.open(client, LeaseSpec.of("orders"))) {
-            FutureTask<Boolean> wait = awaitPromotion(writer);
+            FutureTask<Boolean> wait = awaitPromotion(writer, MAX_WAIT);
             other.close();
             assertThat(wait.get(10, TimeUnit.SECONDS)).isTrue();
         }
     }
 
     /** Returns when the wait is watched. */
-    private FutureTask<Boolean> awaitPromotion(SingleWriter writer) {
+    private FutureTask<Boolean> awaitPromotion(SingleWriter writer, Duration maxWait) {
         int timers = realTime.pendingTasks();
-        FutureTask<Boolean> wait = new FutureTask<>(() -> writer.awaitPromotion(MAX_WAIT));
+        FutureTask<Boolean> wait = new FutureTask<>(() -> writer.awaitPromotion(maxWait));
         new Thread(wait).start();
         await().pollInterval(Duration.ofMillis(5)).until(() -> realTime.pendingTasks() > timers);
         return wait;
