@@ -4,7 +4,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.recipe.internal.Waits;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -15,9 +15,10 @@ public final class LeadershipWaits {
 
     private final LeaseClient client;
     private final CompletableFuture<Void> closed;
+    private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
 
-    /** The result of each waiting thread, and the condition that makes it true. */
-    private final Map<CompletableFuture<Boolean>, BooleanSupplier> waiting = new ConcurrentHashMap<>();
+    /** The result of a waiting thread, and the condition that makes it true. */
+    private record Waiter(CompletableFuture<Boolean> result, BooleanSupplier leads) {}
 
     LeadershipWaits(LeaseClient client, CompletableFuture<Void> closed) {
         this.client = client;
@@ -33,9 +34,10 @@ public final class LeadershipWaits {
     boolean await(BooleanSupplier leads, Duration maxWait, boolean mayBlock) throws InterruptedException {
         Deadline wait = Deadline.ofWait(maxWait, client.clock());
         CompletableFuture<Boolean> result = new CompletableFuture<>();
-        waiting.put(result, leads); // must precede the check, or a wake between the two would be missed
+        Waiter waiter = new Waiter(result, leads);
+        waiting.add(waiter); // must precede the check, or a wake between the two would be missed
         try {
-            check(result, leads);
+            check(waiter);
             if (result.isDone() || !mayBlock || wait.isOver() || client.isClosed()) {
                 return result.getNow(false);
             }
@@ -47,10 +49,10 @@ public final class LeadershipWaits {
             } finally {
                 timer.cancel(false);
             }
-            check(result, leads);
+            check(waiter);
             return result.getNow(false);
         } finally {
-            waiting.remove(result);
+            waiting.remove(waiter);
         }
     }
 
@@ -59,11 +61,11 @@ public final class LeadershipWaits {
         waiting.forEach(this::check);
     }
 
-    private void check(CompletableFuture<Boolean> result, BooleanSupplier leads) {
+    private void check(Waiter waiter) {
         if (closed.isDone()) {
-            result.complete(false);
-        } else if (leads.getAsBoolean()) {
-            result.complete(true);
+            waiter.result.complete(false);
+        } else if (waiter.leads.getAsBoolean()) {
+            waiter.result.complete(true);
         }
     }
 }
