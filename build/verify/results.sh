@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Copies the results of whole TCK runs into the table at the end of docs/testing.md, which names one commit for all its rows.
+# Copies the results of whole TCK runs into the table at the end of docs/testing.md, which names one commit for all but its older rows.
 
 results_page=docs/testing.md
 commit_sentence='The table describes the commit'
@@ -45,7 +45,7 @@ rows_at() {
   local described start test rest
   described=$(sed -n "s/^$commit_sentence \([0-9a-f]*\).*/\1/p" "$results_page")
   grep "$row_pattern" "$results_page" | while IFS='`' read -r start test rest; do
-    [[ $rest = ' (older)'* ]] || runs_same_code "$test" "$described" "$1" || rest=" (older)$rest"
+    [[ $rest = ' (older'* ]] || runs_same_code "$test" "$described" "$1" || rest=" (older: $described)$rest"
     echo "$start\`$test\`$rest"
   done
 }

@@ -54,10 +54,13 @@ class TckResultsTest {
     @ParameterizedTest
     @ValueSource(strings = {"provider-b/client/src/main/B.java", "api/src/main/Lease.java", "tck/pom.xml", "pom.xml"})
     void aRowOfOtherCodeIsMarkedUntilItRunsAgain(String file) throws Exception {
+        String tested = shell("git rev-parse --short=8 HEAD").strip();
         commit(file);
         recordRunOf("ATckTest");
+        commit("api/src/main/Later.java");
 
-        assertThat(recordRunOf("ATckTest").lines()).endsWith("| `ATckTest` " + CELLS, "| `BTckTest` (older) " + CELLS);
+        assertThat(recordRunOf("ATckTest").lines())
+                .endsWith("| `ATckTest` " + CELLS, "| `BTckTest` (older: " + tested + ") " + CELLS);
         assertThat(recordRunOf("BTckTest").lines()).endsWith("| `ATckTest` " + CELLS, "| `BTckTest` " + CELLS);
     }
 
