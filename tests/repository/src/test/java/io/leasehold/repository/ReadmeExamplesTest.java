@@ -23,18 +23,15 @@ class ReadmeExamplesTest {
                 .replace("0 0 2 * * *", "* * * * * *")
                 .replace("/* write the report */", "System.out.println(\"holding \" + CurrentLease.fence().key());");
         String source = """
+                package com.example;
                 import io.leasehold.spring.*;
+                import org.springframework.boot.*;
+                import org.springframework.boot.autoconfigure.*;
                 import org.springframework.scheduling.annotation.*;
                 import org.springframework.stereotype.*;
-                @org.springframework.boot.autoconfigure.EnableAutoConfiguration
-                class Shown {
-                    public static void main(String[] arguments) {
-                        new org.springframework.boot.SpringApplication(Shown.class, ReportJob.class).run("--leasehold.uri=local:jobs");
-                    }
-                }
                 """ + job;
         String tutorial = ManualTable.page("start/spring-boot.md");
-        run(new ShownCode(tutorial, "Shown", source, Optional.of("holding nightly-report")));
+        run(new ShownCode(tutorial, "com.example.Application", source, Optional.of("holding nightly-report")));
     }
 
     @Test
