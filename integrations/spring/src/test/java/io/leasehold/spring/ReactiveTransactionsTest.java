@@ -354,6 +354,26 @@ class ReactiveTransactionsTest {
         await().until(() -> client.held().isEmpty());
     }
 
+    /** Drops the callbacks as a rollback does that has copied them just before the call joined. */
+    @Test
+    void aTransactionThatHasOverlookedTheCallKeepsItsKeyOnlyUntilItEnds() {
+        try (Timers timers = new Timers()) {
+            Mono<?> work = once().then(TransactionSynchronizationManager.forCurrentTransaction())
+                    .doOnNext(current -> {
+                        current.clearSynchronization();
+                        current.initSynchronization();
+                    });
+            CompletableFuture<?> result = transaction.transactional(work).toFuture();
+            manager.isEnding.join();
+            timers.runAll();
+            assertThat(client.held()).hasSize(1);
+
+            manager.mayEnd.complete(null);
+            assertThat(result).succeedsWithin(MAX_WAIT);
+            await().until(() -> client.held().isEmpty());
+        }
+    }
+
     @Test
     void parallelCallsWithTransactionsOfTheirOwnTakeTurns() {
         manager.mayEnd.complete(null);

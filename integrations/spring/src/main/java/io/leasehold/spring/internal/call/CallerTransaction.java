@@ -19,6 +19,7 @@ import org.springframework.core.Ordered;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
@@ -30,6 +31,9 @@ final class CallerTransaction implements TransactionSynchronization {
     /** Spring may never report the end of a transaction that is cancelled while it is suspended, even if it resumes it afterwards. Nor does it if an {@code afterCommit} fails. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
 
+    private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
+
+    private final TransactionContext context;
     private final IdleLeases idleLeases;
     private final boolean endsAtLoss;
 
@@ -46,8 +50,10 @@ final class CallerTransaction implements TransactionSynchronization {
     private boolean isSuspended;
     private boolean hasSignOfLife;
     private @Nullable Disposable timer;
+    private @Nullable Disposable check;
 
-    private CallerTransaction(IdleLeases idleLeases, boolean endsAtLoss) {
+    private CallerTransaction(TransactionContext context, IdleLeases idleLeases, boolean endsAtLoss) {
+        this.context = context;
         this.endsAtLoss = endsAtLoss;
         this.idleLeases = idleLeases;
     }
@@ -82,6 +88,7 @@ final class CallerTransaction implements TransactionSynchronization {
     private static CallerTransaction register(TransactionContext context, LeasedMethod method) {
         synchronized (context) { // Spring does not guard it against parallel calls
             CallerTransaction joined = new CallerTransaction(
+                    context,
                     (IdleLeases) context.getResources().computeIfAbsent(IdleLeases.class, key -> new IdleLeases()),
                     method.mayBeInterrupted());
             Set<TransactionSynchronization> callbacks = context.getSynchronizations();
@@ -109,8 +116,23 @@ final class CallerTransaction implements TransactionSynchronization {
         kept = holding;
         if (isSuspended) {
             startTimer();
+        } else if (check == null) {
+            check = Flux.interval(CHECK_PERIOD).subscribe(tick -> releaseIfOverlooked());
         }
         return true;
+    }
+
+    private void releaseIfOverlooked() {
+        Optional<CompletableFuture<Void>> unused = endIfOverlooked().map(Holding::releaseAsync);
+    }
+
+    /**
+     * Ends this if the transaction is over without a report. A rollback on another thread first copies Spring's callbacks and then clears them, so it
+     * overlooks one that joins between the two. Spring clears them only after it has reported a suspension or the beginning of the end.
+     */
+    private synchronized Optional<Holding> endIfOverlooked() {
+        boolean hasHadReport = isSuspended || isCommitting || completions > 0 || timer != null;
+        return hasHadReport || context.getSynchronizations() != null ? Optional.empty() : end();
     }
 
     @Override
@@ -238,6 +260,9 @@ final class CallerTransaction implements TransactionSynchronization {
         Optional<Holding> holding = Optional.ofNullable(kept);
         kept = null;
         isOver = true;
+        if (check != null) {
+            check.dispose();
+        }
         if (timer != null) {
             timer.dispose();
         }
