@@ -375,6 +375,31 @@ class ReactiveTransactionsTest {
     }
 
     @Test
+    void theFinishedCallsOfAnOpenTransactionLeaveNoTimerThatRepeats() {
+        Queue<AtomicInteger> runsOfTimers = new ConcurrentLinkedQueue<>();
+        Schedulers.onScheduleHook("runs", task -> {
+            AtomicInteger runs = new AtomicInteger();
+            runsOfTimers.add(runs);
+            return () -> {
+                runs.incrementAndGet();
+                task.run();
+            };
+        });
+        try {
+            manager.mayEnd.complete(null);
+            Mono<Integer> heldAfterPause = once().repeat(9)
+                    .then(Mono.delay(Duration.ofMillis(2500)))
+                    .map(tick -> client.held().size());
+            assertThat(transaction.transactional(heldAfterPause).block(MAX_WAIT))
+                    .isEqualTo(1);
+        } finally {
+            Schedulers.resetOnScheduleHook("runs");
+        }
+        assertThat(runsOfTimers).isNotEmpty().allMatch(runs -> runs.get() <= 1);
+        assertThat(client.held()).isEmpty();
+    }
+
+    @Test
     void parallelCallsWithTransactionsOfTheirOwnTakeTurns() {
         manager.mayEnd.complete(null);
         CompletableFuture<Void> hasBegun = new CompletableFuture<>();

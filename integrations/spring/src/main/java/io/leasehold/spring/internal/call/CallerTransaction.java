@@ -117,22 +117,27 @@ final class CallerTransaction implements TransactionSynchronization {
         if (isSuspended) {
             startTimer();
         } else if (check == null) {
-            check = Flux.interval(CHECK_PERIOD).subscribe(tick -> releaseIfOverlooked());
+            check = Flux.interval(CHECK_PERIOD)
+                    .takeWhile(tick -> isOverlooked())
+                    .subscribe(tick -> endIfOver().ifPresent(CallerTransaction::releaseOverlooked));
         }
         return true;
     }
 
-    private void releaseIfOverlooked() {
-        Optional<CompletableFuture<Void>> unused = endIfOverlooked().map(Holding::releaseAsync);
+    /** A rollback on another thread copies Spring's callbacks and clears them right afterwards. One that joins between the two gets no report. */
+    private synchronized boolean isOverlooked() {
+        Set<TransactionSynchronization> callbacks = context.getSynchronizations();
+        boolean hasHadReport = isSuspended || isCommitting || completions > 0 || timer != null;
+        return !hasHadReport && (callbacks == null || !callbacks.contains(this));
     }
 
-    /**
-     * Ends this if the transaction is over without a report. A rollback on another thread first copies Spring's callbacks and then clears them, so it
-     * overlooks one that joins between the two. Spring clears them only after it has reported a suspension or the beginning of the end.
-     */
-    private synchronized Optional<Holding> endIfOverlooked() {
-        boolean hasHadReport = isSuspended || isCommitting || completions > 0 || timer != null;
-        return hasHadReport || context.getSynchronizations() != null ? Optional.empty() : end();
+    /** A suspension can overlook a parallel call too. That looks like the end until the inner transaction has begun, as it does to any call that comes then. */
+    private synchronized Optional<Holding> endIfOver() {
+        return isOverlooked() && context.getSynchronizations() == null ? end() : Optional.empty();
+    }
+
+    private static void releaseOverlooked(Holding holding) {
+        CompletableFuture<Void> unused = holding.releaseAsync();
     }
 
     @Override
