@@ -106,6 +106,13 @@ class StopCallbackTest {
         return instance;
     }
 
+    /** A candidate asks in the background. Until it has its place, a leader that resigns can be elected again. */
+    private static void awaitPlaceInQueue(Instance standby) {
+        LeaseClient client = standby.bean(LeaseClient.class);
+        await().atMost(MAX_WAIT)
+                .until(() -> !client.inspect("k").orElseThrow().queue().isEmpty());
+    }
+
     private static void assertResignsOnlyWhenDrained(Instance leader) {
         CompletableFuture<Boolean> freed =
                 leader.bean(LeaderOnlyBeans.class).resign("k").toCompletableFuture();
@@ -187,6 +194,7 @@ class StopCallbackTest {
     void aBeanThatHasCalledBackIsStoppedOnceBeforeTheNextLeaderBegins(boolean isCorrect, boolean callsBackAtOnce) {
         try (Instance leader = leader(Duration.ofMinutes(1), isCorrect ? Correct.class : OnlyCallingBack.class);
                 Instance standby = Instance.of(backEnd, Leading.class, First.class)) {
+            awaitPlaceInQueue(standby);
             OnlyCallingBack bean = leader.bean(OnlyCallingBack.class);
             if (callsBackAtOnce) {
                 bean.drained.complete(null);
