@@ -148,7 +148,7 @@ class DocumentedCodeTest {
     void theDocumentsAreFound() {
         assertThat(documents()).contains(ROOT.resolve("README.md"), ROOT.resolve("provider-local/README.md"));
         assertThat(ManualTest.pages())
-                .contains(ROOT.resolve("docs/start/plain-java.md"), ROOT.resolve("docs/guide/7-operators-day.md"));
+                .contains(ROOT.resolve("docs/start/plain-java.md"), ROOT.resolve("docs/operate/raft.md"));
     }
 
     @Test

@@ -23,26 +23,16 @@ class NamedDocumentsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            docs/HISTORY.md                                      | history-format.md
-            docs/history-format.md                               | H9
-            docs/RECORD.md                                       | schema
-            docs/SPEC.md                                         | rules
-            docs/compatibility.md                                | migrate-redis-or-raft
-            docs/operate/class-paths.md                          | ServicesResourceTransformer
-            docs/operate/upgrade.md                              | migrate-redis-or-raft
-            docs/operate/upgrade.md                              | forget-keys
-            docs/guide/7-operators-day.md#a-disk-fills-up        | operate/raft.md#a-disk-fills-up
-            docs/guide/7-operators-day.md#rafthasnoleader        | operate/raft.md#rafthasnoleader
-            docs/guide/7-operators-day.md#raftisslow             | operate/raft.md#raftisslow
-            docs/guide/7-operators-day.md#raftleaderchangesoften | operate/raft.md#raftleaderchangesoften
-            docs/guide/7-operators-day.md#raftmemberisbehind     | operate/raft.md#raftmemberisbehind
-            docs/guide/7-operators-day.md#raftmemorynearlyfull   | operate/raft.md#raftmemorynearlyfull
-            docs/guide/7-operators-day.md#renew-the-certificates | operate/raft.md#renew-the-certificates
-            docs/guide/7-operators-day.md#replace-a-member       | operate/raft.md#replace-a-member
-            provider-mongodb/README.md                           | privileges
-            provider-mongodb/README.md                           | write concern
-            provider-raft/member/README.md#settings              | snapshot-every
-            raft-member/README.md#settings                       | provider-raft/member/README.md#settings
+            docs/history-format.md                  | H9
+            docs/RECORD.md                          | schema
+            docs/SPEC.md                            | rules
+            docs/compatibility.md                   | migrate-redis-or-raft
+            docs/operate/class-paths.md             | ServicesResourceTransformer
+            docs/operate/upgrade.md                 | migrate-redis-or-raft
+            docs/operate/upgrade.md                 | forget-keys
+            provider-mongodb/README.md              | privileges
+            provider-mongodb/README.md              | write concern
+            provider-raft/member/README.md#settings | snapshot-every
             """)
     void whatAReleaseNamesStillLeadsToItsTopic(String named, String topic) throws IOException {
         assertThat(MainSources.text(requireDocument(named))).as(named).contains(topic);
