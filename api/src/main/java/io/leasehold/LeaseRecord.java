@@ -99,7 +99,7 @@ public record LeaseRecord(
     }
 
     /**
-     * An operator's act, kept until the grant after the next. Released clients drop it with the next one.
+     * An operator's act, kept until the grant after the next.
      *
      * @param leaseId the lease taken away
      * @param at when, by a wall clock

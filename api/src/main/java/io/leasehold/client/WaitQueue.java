@@ -398,7 +398,10 @@ final class WaitQueue implements Piggyback.Callers {
         toClose.forEach(Watch::close);
     }
 
-    /** While the back end does not answer, each pause is twice as long as the one before, and hints are not followed. */
+    /**
+     * While the back end does not answer, each pause is twice as long as the one before. A hint that came during the
+     * failed try is dropped, but one that comes during the pause begins the next try.
+     */
     private Rest noAnswer(PendingAcquire first, LeaseException why) {
         first.noAnswer(why);
         lastOutageAt = clock.nanoTime();
