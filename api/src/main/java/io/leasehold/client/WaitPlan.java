@@ -14,7 +14,25 @@ import java.util.OptionalInt;
 import java.util.random.RandomGenerator;
 
 /**
- * What a waiter does after a refusal. Each waiter is either notified of its turn, or polls before that can have come.
+ * Tells a waiter that was refused when to poll next, and which records to watch until then. The waiter must notice its
+ * turn and the death of the holder, but hundreds of waiters must not flood the store.
+ *
+ * <p>Suppose that a key is held with a ttl of 15 s, and that several clients wait for it:
+ *
+ * <ol>
+ *   <li>A waiter far back in the record's queue is notified of its turn by its mailbox. It polls about four times per
+ *       ttl, in case the holder has died or a notification is lost ({@link #inQueue}).
+ *   <li>When it is the first, a release gives it a claim that lasts a quarter of the ttl. So it polls twice as often.
+ *       Once it has waited for 80 ms, it also watches the holder's heartbeats ({@link #asFirst}).
+ *   <li>If the queue is full, the waiter gets no place, and no mailbox notifies it. It polls for a place before those
+ *       in the queue have had their turns. If the turns are slow, it also watches the key ({@link #withoutPlace}).
+ *   <li>If its timeout seems too short for those in front, it gets no place either. It polls early to measure the
+ *       turns, and asks again if they are short ({@link #untilPlace}).
+ *   <li>If the store sends no notifications, each waiter polls after about half of the time that it expects to wait,
+ *       and at least twice per claim ({@link #beforeTurn}).
+ * </ol>
+ *
+ * <p>Each pause gets up to a tenth of jitter, and ends at the latest when the holder's lease should expire.
  *
  * @param followedKeys the records that it watches besides its mailbox
  * @param isNotified whether it learns of its turn without a poll. If not, it polls once more when its timeout ends
