@@ -31,18 +31,15 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-api</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <!-- Maven takes the nearest version of each jar. If these were further away, another library could displace them by older ones. -->
+    <!-- Only the parser. Hibernate would prefer jackson-databind to the application's Jackson 3, and write JSON columns differently. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-annotations</artifactId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>

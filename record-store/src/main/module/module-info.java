@@ -1,7 +1,7 @@
 /** Makes a provider out of any store that can compare and set one small record. */
 module io.leasehold.recordstore {
     requires transitive io.leasehold;
-    requires com.fasterxml.jackson.databind;
+    requires com.fasterxml.jackson.core;
     requires org.slf4j;
 
     exports io.leasehold.manifest;

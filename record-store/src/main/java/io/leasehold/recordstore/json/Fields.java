@@ -1,6 +1,5 @@
 package io.leasehold.recordstore.json;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseId;
@@ -9,7 +8,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,29 +23,27 @@ final class Fields {
 
     private final String key;
     private final String prefix;
-    private final JsonNode json;
+    private final Map<?, ?> json;
 
-    Fields(String key, String prefix, JsonNode json) {
+    Fields(String key, String prefix, Map<?, ?> json) {
         this.key = key;
         this.prefix = prefix;
         this.json = json;
     }
 
     boolean has(String name) {
-        return json.has(name);
+        return json.containsKey(name);
     }
 
     String text(String name) {
-        JsonNode value = required(name, "a text");
-        if (!value.isTextual()) {
-            throw invalid(name, value.toString(), "a text");
+        if (!(json.get(name) instanceof String text)) {
+            throw wrongType(name, "a text");
         }
         // a lone surrogate can be escaped in JSON, but no other language would take it back
-        if (hasSurrogate(value.textValue())
-                && !StandardCharsets.UTF_8.newEncoder().canEncode(value.textValue())) {
+        if (hasSurrogate(text) && !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
             throw invalid(name, "a lone surrogate", "text that UTF-8 can carry");
         }
-        return value.textValue();
+        return text;
     }
 
     /** A text that may be left out, which means that it is empty. */
@@ -94,15 +90,13 @@ final class Fields {
 
     /** A JSON number without a fraction. */
     long integer(String name, long least, long most) {
-        JsonNode value = json.path(name);
-        boolean wholeFloat = value.isDouble()
-                && value.doubleValue() == Math.rint(value.doubleValue())
-                && Math.abs(value.doubleValue()) <= MAX_EXACT;
-        if (!wholeFloat && !(value.isIntegralNumber() && value.canConvertToLong())) {
-            String expected = "an integer from " + least + " to " + most;
-            throw invalid(name, required(name, expected).toString(), expected);
+        Object value = json.get(name);
+        if (value instanceof Long whole) {
+            return inRange(name, whole, least, most);
+        } else if (value instanceof Double real && real == Math.rint(real) && Math.abs(real) <= MAX_EXACT) {
+            return inRange(name, real.longValue(), least, most);
         }
-        return inRange(name, value.longValue(), least, most);
+        throw wrongType(name, "an integer from " + least + " to " + most);
     }
 
     private long inRange(String name, long value, long least, long most) {
@@ -144,9 +138,8 @@ final class Fields {
         Map<String, String> texts = new HashMap<>();
         if (has(name)) {
             Fields children = object(name);
-            for (Iterator<String> names = children.json.fieldNames(); names.hasNext(); ) {
-                String child = names.next();
-                texts.put(child, children.text(child));
+            for (Object child : children.json.keySet()) {
+                texts.put((String) child, children.text((String) child));
             }
         }
         return texts;
@@ -158,25 +151,23 @@ final class Fields {
         if (!has(name)) {
             return all;
         }
-        JsonNode value = required(name, "an array of objects");
-        if (!value.isArray()) {
-            throw invalid(name, value.toString(), "an array of objects");
+        if (!(json.get(name) instanceof List<?> array)) {
+            throw wrongType(name, "an array of objects");
         }
-        for (JsonNode each : value) {
-            if (!each.isObject()) {
-                throw invalid(name, value.toString(), "an array of objects");
+        for (Object each : array) {
+            if (!(each instanceof Map<?, ?> object)) {
+                throw wrongType(name, "an array of objects");
             }
-            all.add(new Fields(key, prefix + name + "[" + all.size() + "].", each));
+            all.add(new Fields(key, prefix + name + "[" + all.size() + "].", object));
         }
         return all;
     }
 
     Fields object(String name) {
-        JsonNode value = required(name, "an object");
-        if (!value.isObject()) {
-            throw invalid(name, value.toString(), "an object");
+        if (!(json.get(name) instanceof Map<?, ?> object)) {
+            throw wrongType(name, "an object");
         }
-        return new Fields(key, name + ".", value);
+        return new Fields(key, name + ".", object);
     }
 
     void requireSame(String name, String expected, String found) {
@@ -185,12 +176,9 @@ final class Fields {
         }
     }
 
-    private JsonNode required(String name, String expected) {
-        JsonNode value = json.get(name);
-        if (value == null) {
-            throw invalid(name, "nothing", expected);
-        }
-        return value;
+    private InvalidLeaseRecordException wrongType(String name, String expected) {
+        Object value = json.get(name);
+        return invalid(name, value == null ? "nothing" : JsonTrees.toJson(value), expected);
     }
 
     InvalidLeaseRecordException invalid(String name, String found, String expected) {

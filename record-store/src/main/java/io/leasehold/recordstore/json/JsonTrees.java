@@ -1,63 +1,96 @@
 package io.leasehold.recordstore.json;
 
+import static java.util.stream.Collectors.joining;
+
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
-/** Reads a JSON tree without an {@code ObjectMapper}, whose hundreds of classes would be loaded before the first grant. */
+/**
+ * Reads JSON into maps, lists, strings, booleans and numbers. An integer is a {@code Long} if it fits, and a fraction is a {@code Double}.
+ *
+ * <p>It needs no {@code jackson-databind}, because frameworks change their behaviour when they find that jar.
+ */
 final class JsonTrees {
 
-    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+    /** What has no Java value, as JSON spells it. */
+    private enum Absent {
+        NULL("null"),
+        NO_INPUT("");
+
+        private final String json;
+
+        Absent(String json) {
+            this.json = json;
+        }
+    }
 
     private JsonTrees() {}
 
-    /** Reads the only value of the input; a missing node if it has none. The parser limits the depth. */
-    static JsonNode read(JsonParser parser) throws IOException {
+    /** Reads the only value of the input. The parser limits the depth. */
+    static Object read(JsonParser parser) throws IOException {
         if (parser.nextToken() == null) {
-            return NODES.missingNode();
+            return Absent.NO_INPUT;
         }
-        JsonNode value = value(parser);
+        Object value = value(parser);
         if (parser.nextToken() != null) {
             throw new JsonParseException(parser, "Trailing token " + parser.currentToken() + " after the value");
         }
         return value;
     }
 
-    private static JsonNode value(JsonParser parser) throws IOException {
+    private static Object value(JsonParser parser) throws IOException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> object(parser);
             case START_ARRAY -> array(parser);
-            case VALUE_STRING -> NODES.textNode(parser.getText());
+            case VALUE_STRING -> parser.getText();
             case VALUE_NUMBER_INT ->
                 parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER
-                        ? NODES.numberNode(parser.getBigIntegerValue())
-                        : NODES.numberNode(parser.getLongValue());
-            case VALUE_NUMBER_FLOAT -> NODES.numberNode(parser.getDoubleValue());
-            case VALUE_TRUE, VALUE_FALSE -> NODES.booleanNode(parser.getBooleanValue());
-            case VALUE_NULL -> NODES.nullNode();
+                        ? parser.getBigIntegerValue()
+                        : Long.valueOf(parser.getLongValue());
+            case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
+            case VALUE_NULL -> Absent.NULL;
             default -> throw new JsonParseException(parser, "Unexpected token " + parser.currentToken());
         };
     }
 
-    private static JsonNode object(JsonParser parser) throws IOException {
-        ObjectNode object = NODES.objectNode();
+    private static Map<String, Object> object(JsonParser parser) throws IOException {
+        Map<String, Object> object = new LinkedHashMap<>();
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
             parser.nextToken();
-            object.set(name, value(parser));
+            object.put(name, value(parser));
         }
         return object;
     }
 
-    private static JsonNode array(JsonParser parser) throws IOException {
-        ArrayNode array = NODES.arrayNode();
+    private static List<Object> array(JsonParser parser) throws IOException {
+        List<Object> array = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
             array.add(value(parser));
         }
         return array;
+    }
+
+    /** Writes what {@link #read} has returned, or a part of it, for an error message. */
+    static String toJson(Object value) {
+        if (value instanceof Map<?, ?> object) {
+            return object.entrySet().stream()
+                    .map(field -> toJson(field.getKey()) + ":" + toJson(field.getValue()))
+                    .collect(joining(",", "{", "}"));
+        } else if (value instanceof List<?> array) {
+            return array.stream().map(JsonTrees::toJson).collect(joining(",", "[", "]"));
+        } else if (value instanceof String text) {
+            return '"' + String.valueOf(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+        } else if (value instanceof Double real && real.isInfinite()) {
+            return toJson(real.toString());
+        }
+        return value instanceof Absent absent ? absent.json : value.toString();
     }
 }

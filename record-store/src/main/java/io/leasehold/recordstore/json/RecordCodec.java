@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
@@ -217,7 +216,7 @@ public final class RecordCodec {
         return checked(key, fields, record(key, fields));
     }
 
-    private static JsonNode parse(String key, byte[] bytes) {
+    private static Map<?, ?> parse(String key, byte[] bytes) {
         if (bytes.length > MAX_BYTES) {
             throw new InvalidLeaseRecordException(
                     key, "record", bytes.length + " bytes", "at most " + MAX_BYTES + " bytes");
@@ -227,8 +226,7 @@ public final class RecordCodec {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
-            JsonNode json = readTree(text);
-            if (json.isObject()) {
+            if (readTree(text) instanceof Map<?, ?> json) {
                 return json;
             }
             throw new InvalidLeaseRecordException(key, "record", Fields.shortened(text), "a JSON object");
@@ -243,7 +241,7 @@ public final class RecordCodec {
         }
     }
 
-    private static JsonNode readTree(String text) throws IOException {
+    private static Object readTree(String text) throws IOException {
         try (JsonParser parser = JSON.createParser(text)) {
             return JsonTrees.read(parser);
         }

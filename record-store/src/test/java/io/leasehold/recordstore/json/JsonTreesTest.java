@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.leasehold.LeaseRecord;
 import java.io.File;
@@ -22,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonTreesTest {
 
-    private static JsonNode read(String text) throws IOException {
+    private static Object read(String text) throws IOException {
         try (JsonParser parser = new JsonFactory().createParser(text)) {
             return JsonTrees.read(parser);
         }
@@ -31,7 +30,7 @@ class JsonTreesTest {
     @ParameterizedTest
     @ValueSource(strings = {" ", "null", "{\"\":[{},[],true,false,null,\"x\"]}", "[-1,1.0,1e400,9223372036854775808]"})
     void aTreeIsThatOfAMapper(String text) throws IOException {
-        assertThat(read(text).toString())
+        assertThat(JsonTrees.toJson(read(text)))
                 .isEqualTo(new ObjectMapper().readTree(text).toString());
     }
 
@@ -42,7 +41,7 @@ class JsonTreesTest {
     }
 
     @Test
-    void theCodecLoadsNoMapper() throws Exception {
+    void theCodecLoadsNothingOfDatabind() throws Exception {
         List<URL> classPath = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             classPath.add(Path.of(entry).toUri().toURL());
@@ -60,6 +59,6 @@ class JsonTreesTest {
                     .getMethod("decode", String.class, byte[].class)
                     .invoke(null, "k", RecordCodec.encode(LeaseRecord.neverUsed("k")));
         }
-        assertThat(loaded).contains(JsonParser.class.getName()).doesNotContain(ObjectMapper.class.getName());
+        assertThat(loaded).contains(JsonParser.class.getName()).noneMatch(name -> name.contains(".databind."));
     }
 }

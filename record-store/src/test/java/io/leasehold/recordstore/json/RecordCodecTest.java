@@ -29,10 +29,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecordCodecTest {
 
     private static final JsonMapper JSON = new JsonMapper();
-    private static final String KEY = "a/b {ü} \"q\" 🔑";
+    static final String KEY = "a/b {ü} \"q\" 🔑";
     private static final LeaseId ID = LeaseId.parse("00112233445566778899aabbccddeeff");
 
-    private static LeaseRecord full() {
+    static LeaseRecord full() {
         return LeaseRecord.neverUsed(KEY).toBuilder()
                 .term(Long.MAX_VALUE)
                 .grantedTerm(Long.MAX_VALUE - 1)
