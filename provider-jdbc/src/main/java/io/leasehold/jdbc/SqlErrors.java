@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Tells what an error of a driver means for a statement that commits by itself. */
@@ -22,6 +23,11 @@ final class SqlErrors {
 
     /** PostgreSQL starts, shuts down or has too many connections. */
     private static final String NOT_READY = "57P0[123]|53300";
+
+    /** PgBouncer and Supabase's pooler give these states to all their errors, so only the message tells that they are full. */
+    private static final String POOLER_ERRORS = "08P01|XX000";
+
+    private static final Pattern POOLER_IS_FULL = Pattern.compile("(?i)max[ _](db_|user_)?client");
 
     // MySQL and MariaDB give most errors the state HY000, so their numbers count
     private static final Set<Integer> MYSQL_CONFLICTS = Set.of(1020, 1205);
@@ -61,6 +67,8 @@ final class SqlErrors {
                 e instanceof SQLTransientConnectionException && e.getCause() == null && e.getSQLState() == null;
         return isPoolEmpty
                 || hasState(e, NOT_READY)
+                || (hasState(e, POOLER_ERRORS)
+                        && POOLER_IS_FULL.matcher(describe(e)).find())
                 || MYSQL_NOT_READY.contains(e.getErrorCode())
                 || hasCause(e, SocketException.class)
                 || hasCause(e, EOFException.class);
