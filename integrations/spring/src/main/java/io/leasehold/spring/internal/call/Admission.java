@@ -15,6 +15,7 @@ import io.leasehold.spring.internal.scope.TriggeredRun;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +38,7 @@ public final class Admission {
     private final Consumer<LeaseSkippedEvent> onSkip;
     private final Set<Method> warnedOfSkips = ConcurrentHashMap.newKeySet();
     private final KnownPermits permits = new KnownPermits();
+    private final CronRetries retries = new CronRetries();
 
     /** The scheduled methods of all beans, by the text of their key. */
     private final Map<String, Set<String>> jobs = new ConcurrentHashMap<>();
@@ -46,7 +48,6 @@ public final class Admission {
 
     private volatile Clock clock = Clock.systemUTC();
     private volatile Optional<Duration> atMostFor = Optional.empty();
-    private volatile boolean isStopping;
     private volatile String instance = UUID.randomUUID().toString();
 
     public Admission(Supplier<LeaseClient> client, Supplier<LeaseSpecs> specs, Consumer<LeaseSkippedEvent> onSkip) {
@@ -66,11 +67,11 @@ public final class Admission {
     /** Draws a new id, because this process may be one of several copies of a snapshot. */
     public void start() {
         instance = UUID.randomUUID().toString();
-        isStopping = false;
+        retries.start();
     }
 
     public void stop() {
-        isStopping = true;
+        retries.stop();
     }
 
     public void register(String beanName, LeasedMethod method) {
@@ -165,7 +166,7 @@ public final class Admission {
 
         private Optional<Lease> acquireFor(TriggeredRun scheduledRun) throws InterruptedException {
             isScheduledRun = true;
-            if (isStopping) {
+            if (retries.isStopping()) {
                 return skip(Reason.STOPPING);
             }
             ScheduledJob.Builder job = job(spec())
@@ -181,9 +182,10 @@ public final class Admission {
             }
             // the next scheduled run may come from another schedule, and must find the key free
             boolean knowsNext = !isAlone || method.hasPermits() || !method.hasSeveralCrons();
-            return job.build()
-                    .acquire(
-                            scheduledRun.time(), knowsNext ? scheduledRun.next().orElse(null) : null)
+            Instant next = knowsNext ? scheduledRun.next().orElse(null) : null;
+            ScheduledJob built = job.build();
+            return retries.acquire(
+                            client.get(), scheduledRun, clock.instant(), () -> built.acquire(scheduledRun.time(), next))
                     .or(() -> skip(Reason.RUN_ELSEWHERE));
         }
 
