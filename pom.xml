@@ -108,6 +108,7 @@
     <prometheus.version>1.3.10</prometheus.version>
     <!-- The oldest that we support; the build also runs applications with the newest. -->
     <micrometer.version>1.15.12</micrometer.version>
+    <hibernate.version>6.6.53.Final</hibernate.version>
     <shedlock.version>6.10.0</shedlock.version>
     <spring-integration.version>6.5.10</spring-integration.version>
     <spring.version>6.2.19</spring.version>

@@ -26,7 +26,6 @@
     <license.directory>${project.basedir}/../..</license.directory>
     <!-- For recipes of the guide: the versions of the oldest Spring Boot. -->
     <flyway.version>11.7.2</flyway.version>
-    <hibernate.version>6.6.53.Final</hibernate.version>
     <jedis.version>6.0.0</jedis.version>
     <liquibase.version>4.31.1</liquibase.version>
     <quartz.version>2.5.2</quartz.version>

@@ -125,9 +125,10 @@ class ArchitectureTest {
             """, SPRING + ".internal", """
             startup: method
             leader: base
-            call: method scope base
+            call: method reads scope base
             method: scope base
             jdbc: scope base
+            reads:
             scope: base
             base:
             """, TCK + ".internal", """

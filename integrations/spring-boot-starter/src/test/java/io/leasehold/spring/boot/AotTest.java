@@ -20,14 +20,14 @@ class AotTest {
     @TempDir
     Path directory;
 
-    private String processAndStartWithFencing(boolean isProcessedWithFencing) throws Exception {
+    private String processAndStartWithFencing(Class<?> application, boolean isProcessedWithFencing) throws Exception {
         Path sources = directory.resolve("sources");
         List<Path> generated = List.of(directory.resolve("resources"), directory.resolve("classes"));
         String output = Jvm.run(
                 List.of(),
                 FENCED + isProcessedWithFencing,
                 "org.springframework.boot.SpringApplicationAotProcessor",
-                AotApplication.class.getName(),
+                application.getName(),
                 "" + sources,
                 "" + generated.get(0),
                 "" + generated.get(1),
@@ -53,12 +53,12 @@ class AotTest {
                 FENCED + true,
                 "-Dspring.aot.enabled=true",
                 "-Xlog:class+load:file=" + directory.resolve("loaded"),
-                AotApplication.class.getName());
+                application.getName());
     }
 
     @Test
     void proxiesAndHintsAreGenerated() throws Exception {
-        String output = processAndStartWithFencing(true);
+        String output = processAndStartWithFencing(AotApplication.class, true);
 
         assertThat(output).contains("shipped: true");
         assertThat(output.lines().filter(line -> line.startsWith("proxy ")))
@@ -86,8 +86,18 @@ class AotTest {
 
     @Test
     @Tag("slow")
+    void anEntityFromBeforeTheLeaseIsReported() throws Exception {
+        assertThat(processAndStartWithFencing(AotJpaApplication.class, true))
+                .contains("balance: 1", "Jobs.under has changed " + Bank.Account.class.getName());
+        assertThat(directory.resolve("resources/META-INF/native-image/example/shop/reflect-config.json"))
+                .content()
+                .contains("org.hibernate.Version", "EntityManagerHolder", "datasource.ConnectionHolder");
+    }
+
+    @Test
+    @Tag("slow")
     void fencingThatTheBuildLeftOutStopsTheStart() throws Exception {
-        assertThat(processAndStartWithFencing(false))
+        assertThat(processAndStartWithFencing(AotApplication.class, false))
                 .contains("APPLICATION FAILED TO START", "process-aot")
                 .doesNotContain("shipped");
     }

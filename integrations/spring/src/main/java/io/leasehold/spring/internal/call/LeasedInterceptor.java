@@ -5,6 +5,9 @@ import io.leasehold.Lease.LeaseState;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LossReason;
 import io.leasehold.spring.internal.method.LeasedMethod;
+import io.leasehold.spring.internal.reads.PermissionReads;
+import io.leasehold.spring.internal.reads.SnapshotWarning;
+import io.leasehold.spring.internal.reads.StaleEntityWarning;
 import io.leasehold.spring.internal.scope.Holding;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import java.time.Duration;
@@ -26,6 +29,8 @@ public final class LeasedInterceptor implements MethodInterceptor {
     private final Admission admission;
     private final Function<MethodInvocation, LeasedMethod> methods;
     private final RunningCalls calls = new RunningCalls();
+    private final StaleEntityWarning staleEntities = new StaleEntityWarning();
+    private final SnapshotWarning snapshots = new SnapshotWarning();
 
     public LeasedInterceptor(Admission admission, Function<MethodInvocation, LeasedMethod> methods) {
         this.admission = admission;
@@ -49,7 +54,7 @@ public final class LeasedInterceptor implements MethodInterceptor {
             Admission.Request request =
                     new Admission.Request(method, key, isAuthorized ? checks::validateRefusedCall : () -> {});
             return method.kind() == LeasedMethod.Kind.BLOCKING
-                    ? invokeBlocking(call, advice, request)
+                    ? invokeBlocking(call, advice, request, checks.reads())
                     : new ReactiveCall(advice, request, admission, () -> calls.begin()::end).publisher();
         });
     }
@@ -78,14 +83,15 @@ public final class LeasedInterceptor implements MethodInterceptor {
         throw noKey;
     }
 
-    private @Nullable Object invokeBlocking(MethodInvocation call, AdviceChain advice, Admission.Request request)
+    private @Nullable Object invokeBlocking(
+            MethodInvocation call, AdviceChain advice, Admission.Request request, PermissionReads reads)
             throws Throwable {
         LeasedMethod method = request.method();
         String key = request.key();
         Optional<LeaseScope.Own> own = LeaseScope.own(method.scopeOf(key));
         if (own.isPresent() && own.get().tryRetain()) {
             try {
-                return proceed(advice, method, own.get().lease(), own.get().holding());
+                return proceed(advice, method, own.get().lease(), own.get().holding(), MethodInvocation::proceed);
             } finally {
                 own.get().holding().ifPresent(Holding::release);
             }
@@ -109,7 +115,21 @@ public final class LeasedInterceptor implements MethodInterceptor {
                 running.end();
             }
         }
-        return lease.isPresent() ? run(advice, method, lease.get(), running) : method.nothing();
+        return lease.isPresent()
+                ? run(advice, method, lease.get(), running, rest -> proceedUnderNewLease(rest, method, reads))
+                : method.nothing();
+    }
+
+    /** Runs in the scope of the lease, so that a fenced connection shuts the last holder out before the entities are read again. */
+    private @Nullable Object proceedUnderNewLease(MethodInvocation rest, LeasedMethod method, PermissionReads reads)
+            throws Throwable {
+        snapshots.check(method.method());
+        // before the reload, which takes each entity that it reads out of this watch
+        Runnable warnOfChanges = staleEntities.watch(method.method());
+        reads.reload();
+        Object result = rest.proceed();
+        warnOfChanges.run();
+        return result;
     }
 
     /** A proxy wraps a checked exception that the method does not declare, unless it extends a class of Kotlin. */
@@ -124,7 +144,12 @@ public final class LeasedInterceptor implements MethodInterceptor {
         calls.afterAll(callback);
     }
 
-    private static @Nullable Object run(AdviceChain advice, LeasedMethod method, Lease lease, RunningCalls.Call running)
+    private static @Nullable Object run(
+            AdviceChain advice,
+            LeasedMethod method,
+            Lease lease,
+            RunningCalls.Call running,
+            MethodInterceptor outermost)
             throws Throwable {
         Holding holding = new Holding(lease, running::end);
         running.enterMethod(lease);
@@ -132,7 +157,7 @@ public final class LeasedInterceptor implements MethodInterceptor {
             if (method.mayBeInterrupted()) {
                 lease.ended().thenAccept(reason -> worker.interrupt());
             }
-            return proceed(advice, method, lease, Optional.of(holding));
+            return proceed(advice, method, lease, Optional.of(holding), outermost);
         } catch (Throwable e) {
             if (lease.state() != LeaseState.LOST) {
                 throw e;
@@ -147,12 +172,17 @@ public final class LeasedInterceptor implements MethodInterceptor {
     }
 
     private static @Nullable Object proceed(
-            AdviceChain advice, LeasedMethod method, Lease lease, Optional<Holding> holding) throws Throwable {
+            AdviceChain advice,
+            LeasedMethod method,
+            Lease lease,
+            Optional<Holding> holding,
+            MethodInterceptor outermost)
+            throws Throwable {
         MethodInvocation call = advice.invocation(holding, MethodInvocation::proceed);
         method.pass(lease, call.getArguments());
         Runnable leave = LeaseScope.enter(lease, holding);
         try {
-            Object result = call.proceed();
+            Object result = outermost.invoke(call);
             if (result instanceof CompletionStage<?> later && holding.isPresent()) {
                 holding.get().retain();
                 // the caller gets a stage of its own: an action does not run if somebody has completed its stage before

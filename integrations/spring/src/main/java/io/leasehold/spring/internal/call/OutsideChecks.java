@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.call;
 
 import io.leasehold.spring.internal.base.TypeNames;
 import io.leasehold.spring.internal.method.LeasedMethod;
+import io.leasehold.spring.internal.reads.PermissionReads;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.validation.method.MethodValidationException;
@@ -14,6 +15,7 @@ final class OutsideChecks {
 
     private final AdviceChain advice;
     private final LeasedMethod method;
+    private PermissionReads reads = PermissionReads.NONE;
 
     /** Takes the lease, and runs all the advice under it. */
     interface Leasing {
@@ -35,6 +37,9 @@ final class OutsideChecks {
         if (permissions.isEmpty()) {
             return leasing.proceed(areAll);
         }
+        if (method.kind() == LeasedMethod.Kind.BLOCKING) {
+            reads = PermissionReads.watch();
+        }
         ReactiveCall.Recovery unlessDenied = outcome -> {
             if (isDenial(outcome)) {
                 throw outcome;
@@ -48,6 +53,11 @@ final class OutsideChecks {
             return unlessDenied.after(e);
         }
         return method.kind() == LeasedMethod.Kind.BLOCKING ? result : ReactiveCall.recover(result, unlessDenied);
+    }
+
+    /** What the permissions of a blocking call have read ahead of its lease. */
+    PermissionReads reads() {
+        return reads;
     }
 
     private static boolean isDenial(RuntimeException error) {

@@ -1,0 +1,43 @@
+package io.leasehold.spring.boot;
+
+import io.leasehold.spring.boot.Bank.Account;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
+import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration;
+import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** An application of {@link AotTest} that changes an entity which it has read before the lease. */
+@Configuration(proxyBeanMethods = false)
+@AutoConfigurationPackage
+@Import(Bank.Jobs.class)
+@ImportAutoConfiguration({
+    LeaseholdAutoConfiguration.class,
+    DataSourceAutoConfiguration.class,
+    HibernateJpaAutoConfiguration.class,
+    TransactionAutoConfiguration.class
+})
+public class AotJpaApplication {
+    public static void main(String[] arguments) {
+        try (ConfigurableApplicationContext context = SpringApplication.run(
+                AotJpaApplication.class, "--spring.datasource.url=jdbc:h2:mem:bank", "--leasehold.strict=true")) {
+            EntityManager entities =
+                    SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+            TransactionTemplate transactions = context.getBean(TransactionTemplate.class);
+            transactions.executeWithoutResult(status -> entities.persist(new Account()));
+            transactions.executeWithoutResult(status -> {
+                Account early = entities.find(Account.class, 0);
+                context.getBean(Bank.Jobs.class).under("account", () -> early.balance++);
+            });
+            System.out.println("balance: " + entities.find(Account.class, 0).balance);
+        }
+    }
+}
