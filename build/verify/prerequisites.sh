@@ -38,7 +38,7 @@ programs_of() {
   servers | build-with-servers | rest | slow | newer-jdk)
     echo etcd redis-server gcc kill pg_ctl mariadbd mongod minio azurite-blob kube-apiserver kubectl prometheus busybox chromium chromedriver systemd-analyze openssl
     ;;
-  consumers) echo etcd redis-server mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;
+  consumers) echo etcd redis-server pg_ctl mariadbd mongod minio azurite-blob nats-server kube-apiserver kubectl openssl ;;
   package) echo help2man mmdebstrap etcd ip ;;
   bundle) echo git gpg gpg-agent ;;
   documents) programs_of servers && echo ip curl rabbitmq-server ;;

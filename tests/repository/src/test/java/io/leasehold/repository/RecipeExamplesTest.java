@@ -1,22 +1,28 @@
 package io.leasehold.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recipe.LeaderElection;
 import io.leasehold.recipe.LeaseGroup;
 import io.leasehold.recipe.Partitions;
 import io.leasehold.recipe.ScheduledJob;
+import io.leasehold.testing.FlakyProvider.Fault;
+import io.leasehold.testing.FlakyProvider.Verb;
+import io.leasehold.testing.ScriptedProvider;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -33,7 +39,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class RecipeExamplesTest {
 
-    private final LeaseClient leases = LeaseClient.open("local:" + UUID.randomUUID());
+    private final ScriptedProvider store = new ScriptedProvider(LeaseClock.system());
+    private final LeaseClient leases = LeaseClient.builder().provider(store).open();
     private final BlockingQueue<String> done = new LinkedBlockingQueue<>();
 
     @AfterEach
@@ -62,6 +69,32 @@ class RecipeExamplesTest {
         onSchedule(scheduledTime);
         onSchedule(scheduledTime);
         assertThat(done).containsExactly("hourly-report");
+    }
+
+    Optional<Lease> acquireThroughOutage(Instant scheduledTime) throws InterruptedException {
+        Instant giveUpAt = scheduledTime.plusSeconds(30);
+        while (true) {
+            try {
+                return report.tryAcquire(scheduledTime);
+            } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
+                if (Instant.now().isAfter(giveUpAt)) {
+                    throw e;
+                }
+                Thread.sleep(500);
+            }
+        }
+    }
+
+    @Test
+    void aRunSurvivesARefusalAndALostAnswer() throws InterruptedException {
+        Instant scheduledTime = Instant.now();
+        store.next(Verb.INSPECT, Fault.REFUSE).next(Verb.ACQUIRE, Fault.DROP_ANSWER);
+        acquireThroughOutage(scheduledTime).orElseThrow().close();
+        assertThat(acquireThroughOutage(scheduledTime)).isEmpty();
+        store.cut(Fault.REFUSE);
+        assertThatThrownBy(() -> acquireThroughOutage(scheduledTime.minusSeconds(31)))
+                .isInstanceOf(LeaseUnavailableException.class);
+        store.heal();
     }
 
     LeaderElection consumeOnTheLeader() {

@@ -1,0 +1,44 @@
+package com.example.shop;
+
+import io.leasehold.spring.Leased;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.LockModeType;
+import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+/** The manual shows the first method. The others are its variants. */
+@Service
+class Till {
+
+    private final Orders orders;
+    private final EntityManager entities;
+
+    Till(Orders orders, EntityManager entities) {
+        this.orders = orders;
+        this.entities = entities;
+    }
+
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Transactional
+    public void pay(long orderId, long cents) {
+        Order order = orders.findById(orderId).orElseThrow();   // the first read of the order
+        order.addPayment(cents);
+    }
+
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Transactional
+    public void payRefreshed(long orderId, long cents, LockModeType lock) {
+        Order order = orders.findById(orderId).orElseThrow();
+        entities.flush();
+        entities.refresh(order, lock);
+        order.addPayment(cents);
+    }
+
+    @PreAuthorize("@access.allows(#orderId)")
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Transactional
+    public void payOwn(long orderId, long cents) {
+        orders.findById(orderId).orElseThrow().addPayment(cents);
+    }
+}
