@@ -11,11 +11,13 @@ import jakarta.persistence.FetchType;
 import jakarta.persistence.Id;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
+import jakarta.persistence.OneToOne;
 import jakarta.persistence.Version;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
@@ -52,7 +54,10 @@ final class JpaShop implements AutoCloseable {
         Customer customer;
 
         @OneToMany(mappedBy = "bill", cascade = CascadeType.ALL, orphanRemoval = true)
-        List<Line> lines = new ArrayList<>();
+        Set<Line> lines = new HashSet<>();
+
+        @OneToOne(mappedBy = "bill", cascade = CascadeType.ALL, fetch = FetchType.LAZY)
+        Receipt receipt;
 
         @ElementCollection
         Set<String> tags = new HashSet<>();
@@ -73,7 +78,29 @@ final class JpaShop implements AutoCloseable {
 
         long amount;
 
+        @ElementCollection
+        Set<String> notes = new HashSet<>();
+
         @ManyToOne(fetch = FetchType.LAZY)
+        Bill bill;
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Line line && line.id == id && line.amount == amount;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(id, amount);
+        }
+    }
+
+    @Entity(name = "Receipt")
+    public static class Receipt {
+        @Id
+        long id;
+
+        @OneToOne(fetch = FetchType.LAZY)
         Bill bill;
     }
 
@@ -84,6 +111,7 @@ final class JpaShop implements AutoCloseable {
         private long visits;
         boolean isBroken;
         int reads;
+        boolean wasSetUnderLease;
 
         @Id
         public long getId() {
@@ -104,6 +132,7 @@ final class JpaShop implements AutoCloseable {
 
         public void setVisits(long visits) {
             this.visits = visits;
+            wasSetUnderLease = CurrentLease.find().isPresent();
         }
     }
 
@@ -139,10 +168,16 @@ final class JpaShop implements AutoCloseable {
         LocalContainerEntityManagerFactoryBean bean = new LocalContainerEntityManagerFactoryBean();
         bean.setDataSource(wrapping.apply(new DriverManagerDataSource(url)));
         bean.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        bean.setManagedTypes(PersistenceManagedTypes.of(
-                Stream.of(Bill.class, Address.class, Line.class, Customer.class, Invoice.class, Total.class)
-                        .map(Class::getName)
-                        .toArray(String[]::new)));
+        bean.setManagedTypes(PersistenceManagedTypes.of(Stream.of(
+                        Bill.class,
+                        Address.class,
+                        Line.class,
+                        Receipt.class,
+                        Customer.class,
+                        Invoice.class,
+                        Total.class)
+                .map(Class::getName)
+                .toArray(String[]::new)));
         bean.setJpaPropertyMap(Map.of(
                 "hibernate.hbm2ddl.auto", "create",
                 "hibernate.generate_statistics", "true",
@@ -158,7 +193,7 @@ final class JpaShop implements AutoCloseable {
     /** Leaves the bills 1 and 2 of customer 1. The first has the lines 1 and 2. */
     void reset() {
         elsewhere.execute("""
-                delete from Line; delete from Bill_tags; delete from Bill_stops;
+                delete from Line; delete from Receipt; delete from Bill_tags; delete from Bill_stops;
                 delete from Bill; delete from Customer; delete from Invoice;
                 insert into Customer (id, visits) values (1, 0);
                 insert into Invoice (id, paid, version) values (1, 0, 0);

@@ -18,7 +18,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.hibernate.JDBCException;
+import org.hibernate.Hibernate;
+import org.hibernate.HibernateException;
 import org.hibernate.Session;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.access.prepost.PreAuthorize;
@@ -158,6 +160,16 @@ class PermissionReadsTest {
                         () -> assertThat(SHOP.bill(1).customer.getVisits()).isEqualTo(7)));
     }
 
+    /** A fenced connection shuts the last holder out before its first statement under a lease. */
+    @Test
+    void theEntitiesAreReadInTheScopeOfTheLease() {
+        access.early = () -> SHOP.entities.find(Customer.class, 1L);
+        SHOP.as(Caller.OPEN_IN_VIEW, () -> {
+            till.run(() -> {});
+            assertThat(SHOP.entities.find(Customer.class, 1L).wasSetUnderLease).isTrue();
+        });
+    }
+
     @Test
     void aReadOnlyEntityStaysSo() {
         permissionReads(() -> SHOP.entities.unwrap(Session.class).setReadOnly(SHOP.bill(1), true), LAST_HOLDER_PAYS);
@@ -191,7 +203,7 @@ class PermissionReadsTest {
                 change("an embeddable", bill -> bill.address.town = "Rye", "Bill where town = 'Rye'"),
                 change("a collection", bill -> bill.tags.add("seen"), "Bill_tags"),
                 change("an element", bill -> bill.stops.get(0).town = "Rye", "Bill_stops where town = 'Rye'"),
-                change("a child", bill -> bill.lines.get(0).amount = 9, "Line where amount = 9"),
+                change("a child", bill -> bill.lines.iterator().next().amount = 9, "Line where amount = 9"),
                 change("a new child", bill -> bill.lines.add(newLine(bill)), "Line where id = 3"),
                 change(
                         "a new entity",
@@ -251,15 +263,16 @@ class PermissionReadsTest {
         SHOP.as(
                 Caller.OPEN_IN_VIEW,
                 () -> till.run(() -> {
-                    assertThat(SHOP.statistics().getPrepareStatementCount()).isEqualTo(100);
+                    assertThat(SHOP.statistics().getEntityLoadCount()).isEqualTo(100);
                     assertThat(SHOP.statistics().getCollectionLoadCount()).isZero();
                     SHOP.bill(1).paid++;
                 }));
         assertThat(paid()).isEqualTo(2);
     }
 
-    @Test
-    void anEntityWithoutATableDoesNotFailTheCall() {
+    @ParameterizedTest
+    @EnumSource
+    void anEntityWithoutATableIsLeftAlone(Caller caller) {
         permissionReads(
                 () -> {
                     SHOP.entities
@@ -268,8 +281,64 @@ class PermissionReadsTest {
                     SHOP.bill(1);
                 },
                 LAST_HOLDER_PAYS);
-        SHOP.as(Caller.OPEN_IN_VIEW, this::pay);
+        SHOP.as(caller, () -> {
+            pay();
+            assertThat(SHOP.entities.find(Total.class, 1L)).isNotNull();
+        });
         assertThat(paid()).isEqualTo(2);
+    }
+
+    @Test
+    void aLoadedSetIsLoadedAgainWithTheNewHashesOfItsElements() {
+        permissionReads(
+                () -> {
+                    SHOP.entities.find(Line.class, 1L);
+                    SHOP.entities
+                            .createQuery("from Bill b join fetch b.lines", Bill.class)
+                            .getResultList();
+                },
+                "update Line set amount = 5");
+        SHOP.as(
+                Caller.OPEN_IN_VIEW,
+                () -> till.run(() -> {
+                    Bill bill = (Bill) Hibernate.unproxy(SHOP.bill(1));
+                    assertThat(Hibernate.isInitialized(bill.lines)).isTrue();
+                    bill.lines.remove(SHOP.entities.find(Line.class, 1L));
+                }));
+        assertThat(SHOP.number("select count(*) from Line")).isEqualTo(1);
+    }
+
+    @Test
+    void soIsOneWhoseElementsHaveLoadedCollections() {
+        permissionReads(
+                () -> SHOP.bill(1).lines.forEach(line -> Hibernate.initialize(line.notes)),
+                "update Line set amount = 5");
+        SHOP.as(
+                Caller.OPEN_IN_VIEW,
+                () -> till.run(() -> SHOP.bill(1).lines.remove(SHOP.entities.find(Line.class, 1L))));
+        assertThat(SHOP.number("select count(*) from Line")).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"from Bill", "from Bill b join fetch b.receipt"})
+    void anOwnerForgetsItsDeletedChild(String query) {
+        SHOP.elsewhere.execute("insert into Receipt (id, bill_id) values (1, 1)");
+        permissionReads(() -> SHOP.entities.createQuery(query, Bill.class).getResultList(), "delete from Receipt");
+        SHOP.as(
+                Caller.OPEN_IN_VIEW,
+                () -> till.run(() -> assertThat(SHOP.bill(1).receipt).isNull()));
+    }
+
+    @Test
+    void aNewEntityThatHasOutlastedAReadingTransactionIsSaved() {
+        TransactionTemplate reading = new TransactionTemplate(SHOP.transactions);
+        reading.setReadOnly(true);
+        access.early = () -> {
+            ((Session) SHOP.entities.getDelegate()).persist(newLine(SHOP.bill(1)));
+            reading.executeWithoutResult(status -> SHOP.bill(2));
+        };
+        SHOP.as(Caller.OPEN_IN_VIEW, () -> till.run(() -> SHOP.entities.find(Line.class, 3L).amount = 9));
+        assertThat(SHOP.number("select amount from Line where id = 3")).isEqualTo(9);
     }
 
     @Test
@@ -278,7 +347,7 @@ class PermissionReadsTest {
             SHOP.bill(1);
             SHOP.entities.unwrap(Session.class).doWork(Connection::close);
         };
-        assertThatThrownBy(() -> SHOP.as(Caller.OPEN_IN_VIEW, this::pay)).isInstanceOf(JDBCException.class);
+        assertThatThrownBy(() -> SHOP.as(Caller.OPEN_IN_VIEW, this::pay)).isInstanceOf(HibernateException.class);
         assertThat(paid()).isZero();
         assertThat(instance.bean(LeaseClient.class).tryAcquire("bill")).isPresent();
     }

@@ -164,12 +164,14 @@ class StaleEntityWarningTest {
 
     @Test
     void itLoadsNothing() {
-        String log = logOf(
-                Caller.OPEN_IN_VIEW,
-                () -> SHOP.bill(1),
-                () -> SHOP.bill(1).customer = SHOP.entities.getReference(Customer.class, 1L));
-        assertThat(log).isEmpty();
-        assertThat(SHOP.statistics().getPrepareStatementCount()).isEqualTo(1);
+        SHOP.as(Caller.OPEN_IN_VIEW, () -> {
+            Bill bill = SHOP.bill(1);
+            SHOP.statistics().clear();
+            assertThat(Warnings.during(
+                            () -> till.ship(() -> bill.customer = SHOP.entities.getReference(Customer.class, 2L))))
+                    .contains("Till.ship has changed");
+            assertThat(SHOP.statistics().getPrepareStatementCount()).isZero();
+        });
     }
 
     @Test

@@ -39,6 +39,15 @@ class Payments {
         });
     }
 
+    @PostMapping("/orders/{id}/payments-found-again")
+    void payFoundAgain(@PathVariable long id) {
+        within(Optional.of(Isolation.DEFAULT), () -> {
+            orders.findById(id);
+            race.awaitOtherRequest();
+            till.payFoundAgain(id, 1);
+        });
+    }
+
     @PostMapping("/orders/{id}/own-payments")
     void payOwn(@PathVariable long id, @RequestParam Optional<Isolation> transaction) {
         within(transaction, () -> till.payOwn(id, 1));

@@ -35,6 +35,14 @@ class Till {
         order.addPayment(cents);
     }
 
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Transactional
+    public void payFoundAgain(long orderId, long cents) {
+        entities.flush();
+        entities.detach(orders.findById(orderId).orElseThrow());
+        entities.find(Order.class, orderId, LockModeType.PESSIMISTIC_WRITE).addPayment(cents);
+    }
+
     @PreAuthorize("@access.allows(#orderId)")
     @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
     @Transactional

@@ -69,6 +69,7 @@ class PaymentsDrillTest {
         assertThat(lostBy("own-payments?transaction=READ_COMMITTED")).isZero();
         assertThat(lostBy("payments?lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
         assertThat(lostBy("payments?transaction=DEFAULT&lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
+        assertThat(lostBy("payments-found-again")).isZero();
         assertThat(lostBy("payments?transaction=READ_COMMITTED&lookUp=2")).isZero();
         assertThat(log).doesNotContain("has changed");
 
@@ -104,8 +105,11 @@ class PaymentsDrillTest {
                     .properties(settings)
                     .run());
         }
-        sql().execute("create table orders (id bigint primary key, paid bigint)");
-        sql().execute("insert into orders values (1, 0), (2, 0)");
+        boolean hasLargeObjects = database.equals("postgresql");
+        sql().execute("create table orders (id bigint primary key, paid bigint, remarks %s)"
+                .formatted(hasLargeObjects ? "oid" : "text"));
+        sql().execute("insert into orders values (1, 0, %s), (2, 0, null)"
+                .formatted(hasLargeObjects ? "lo_from_bytea(0, 'fragile')" : "'fragile'"));
     }
 
     private JdbcTemplate sql() {

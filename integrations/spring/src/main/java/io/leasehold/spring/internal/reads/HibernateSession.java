@@ -1,9 +1,12 @@
 package io.leasehold.spring.internal.reads;
 
 import java.sql.Connection;
+import java.sql.Savepoint;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,22 +18,28 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.hibernate.Hibernate;
 import org.hibernate.LockMode;
+import org.hibernate.StatelessSession;
 import org.hibernate.Version;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.bytecode.enhance.spi.interceptor.LazyAttributeLoadingInterceptor;
 import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityHolder;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.PersistentAttributeInterceptable;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.event.internal.EvictVisitor;
 import org.hibernate.event.spi.EventSource;
+import org.hibernate.exception.DataException;
+import org.hibernate.exception.GenericJDBCException;
 import org.hibernate.exception.SQLGrammarException;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
+import org.hibernate.resource.jdbc.spi.PhysicalJdbcTransaction;
 import org.hibernate.type.CollectionType;
 import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -52,9 +61,13 @@ record HibernateSession(EventSource session) {
 
         private static final boolean IS_USABLE = has("org.hibernate.Version")
                 && has("org.springframework.orm.jpa.EntityManagerHolder")
-                && KNOWN_VERSIONS.matcher(Version.getVersionString()).matches();
+                && isKnown(Version.getVersionString());
 
         private Finder() {}
+
+        static boolean isKnown(String version) {
+            return KNOWN_VERSIONS.matcher(version).matches();
+        }
 
         private static boolean has(String type) {
             return ClassUtils.isPresent(type, Finder.class.getClassLoader());
@@ -110,11 +123,23 @@ record HibernateSession(EventSource session) {
     /** Reads those of the first {@code limit} entities again that may be out of date, and have no unsaved change. Throws if a query fails. */
     void reloadUnchanged(int limit) {
         List<Entity> unchanged = unchangedEntities(limit);
-        if (!unchanged.isEmpty()) {
-            endImplicitTransaction();
-            unchanged.forEach(this::reload);
-            endImplicitTransaction();
+        if (unchanged.isEmpty()) {
+            return;
         }
+        inTransaction(() -> {
+            Map<String, Boolean> isReadable = new HashMap<>();
+            List<Entity> entities = new ArrayList<>(unchanged);
+            entities.removeIf(entity -> !isReadable.computeIfAbsent(entity.name(), type -> canRead(entity)));
+            // owners last, the outermost at the end, because a set hashes its elements when it is loaded
+            Collections.reverse(entities);
+            entities.sort(
+                    Comparator.comparing(entity -> !entity.loadedCollections().isEmpty()));
+            entities.forEach(this::reload);
+            if (entities.removeIf(entity -> !context().isEntryFor(entity.instance))) {
+                // an owner that came before its deleted child has found that child in the session
+                entities.forEach(entity -> reload(new Entity(context(), entity.instance)));
+            }
+        });
     }
 
     private List<Entity> unchangedEntities(int limit) {
@@ -171,6 +196,7 @@ record HibernateSession(EventSource session) {
         EntityKey key = stale.entry.getEntityKey();
         boolean isReadOnly = stale.entry.isReadOnly();
         Object proxy = context().getProxy(key);
+        List<Integer> loadedCollections = stale.loadedCollections();
         new EvictVisitor(session, entity).process(entity, stale.persister);
         context().removeEntityHolder(key);
         context().removeEntry(entity);
@@ -178,34 +204,70 @@ record HibernateSession(EventSource session) {
                 && enhanced.$$_hibernate_getInterceptor() instanceof LazyAttributeLoadingInterceptor lazyFields) {
             lazyFields.clearInitializedLazyFields();
         }
-        if (loadInto(stale)) {
+        session.getFactory().getCache().evictEntityData(stale.name(), key.getIdentifier());
+        if (stale.persister.load(key.getIdentifier(), entity, LockMode.NONE, session) != null) {
             context().setReadOnly(entity, isReadOnly);
             if (proxy != null) { // the application may compare it by identity
                 context().addProxy(key, proxy);
             }
-        }
-    }
-
-    private boolean loadInto(Entity stale) {
-        try {
-            return stale.persister.load(stale.entry.getId(), stale.instance, LockMode.NONE, session) != null;
-        } catch (SQLGrammarException noTable) { // the entity only carries the result of a native query
-            return false;
+            // the application may use them after the session has ended
+            loadedCollections.forEach(property -> Hibernate.initialize(stale.persister.getValue(entity, property)));
         }
     }
 
     /**
-     * Ends the transaction that a read has begun on a connection without auto-commit, while Spring has begun none. It would keep an old snapshot, and
-     * Spring could not set the isolation level of its own.
+     * Tries a query for the entity, because a reload that fails cannot be undone. The entity may only carry the result of a native query, or its table
+     * may need a setting that the application makes in its own transactions.
      */
-    private void endImplicitTransaction() {
-        if (!session.isTransactionInProgress() && !TransactionSynchronizationManager.isActualTransactionActive()) {
-            session.doWork(connection -> {
-                if (!connection.getAutoCommit()) {
-                    connection.commit();
-                }
-            });
+    private boolean canRead(Entity entity) {
+        return session.doReturningWork(connection -> {
+            boolean abortsOnError = session.getJdbcServices().getDialect() instanceof PostgreSQLDialect;
+            Savepoint before =
+                    abortsOnError && !isJta() && !connection.getAutoCommit() ? connection.setSavepoint() : null;
+            boolean canRead = true;
+            // in a session of its own, because a failure would mark this one for a rollback
+            try (StatelessSession trial = session.getSessionFactory().openStatelessSession(connection)) {
+                Object[] unused = entity.persister.getDatabaseSnapshot(
+                        entity.entry.getId(), (SharedSessionContractImplementor) trial);
+            } catch (SQLGrammarException | DataException | GenericJDBCException e) {
+                canRead = false;
+            }
+            if (before != null && canRead) {
+                connection.releaseSavepoint(before);
+            } else if (before != null) {
+                connection.rollback(before);
+            }
+            return canRead;
+        });
+    }
+
+    /** Begins a transaction of JDBC if the thread has none, because PostgreSQL reads large objects only in one. Hibernate's own would flush. */
+    private void inTransaction(Runnable reads) {
+        if (session.isTransactionInProgress()
+                || TransactionSynchronizationManager.isActualTransactionActive()
+                || isJta()) {
+            reads.run();
+            return;
         }
+        session.doWork(connection -> {
+            if (!connection.getAutoCommit()) { // the permission's read has begun a transaction, whose snapshot is old
+                connection.commit();
+            }
+        });
+        PhysicalJdbcTransaction transaction =
+                session.getJdbcCoordinator().getLogicalConnection().getPhysicalJdbcTransaction();
+        transaction.begin();
+        try {
+            reads.run();
+        } finally {
+            transaction.rollback(); // nothing was written
+        }
+    }
+
+    private boolean isJta() {
+        return session.getTransactionCoordinator()
+                .getTransactionCoordinatorBuilder()
+                .isJta();
     }
 
     /** An entity that the session manages. */
@@ -224,6 +286,14 @@ record HibernateSession(EventSource session) {
 
         String name() {
             return persister.getEntityName();
+        }
+
+        private List<Integer> loadedCollections() {
+            return IntStream.range(0, persister.getPropertyTypes().length)
+                    .filter(i ->
+                            valueOf(i) instanceof PersistentCollection<?> collection && collection.wasInitialized())
+                    .boxed()
+                    .toList();
         }
 
         private boolean hasUnsavedChange() {

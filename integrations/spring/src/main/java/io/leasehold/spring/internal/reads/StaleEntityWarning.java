@@ -53,7 +53,7 @@ public final class StaleEntityWarning {
             LOG.warn(
                     "{} has changed {}, which Hibernate had read before the lease, so it can overwrite the last holder's update."
                             + " Take the lease before the first read and outside any transaction, with spring.jpa.open-in-view=false."
-                            + " Or add @Version, or call flush() and refresh(entity, PESSIMISTIC_WRITE) in the method"
+                            + " Or add @Version. If nothing changes the entity before the lease, flush() and refresh(entity, PESSIMISTIC_WRITE) in the method also help"
                             + " (docs/how-to/lock-an-entity.md#if-you-cannot-take-the-lease-first)",
                     ClassUtils.getQualifiedMethodName(method),
                     String.join(", ", changed));
