@@ -100,9 +100,9 @@
     <lettuce.version>6.8.2.RELEASE</lettuce.version>
     <mongodb.version>5.15.0</mongodb.version>
     <!-- That of the command and of the etcd provider. Other providers leave Netty to their drivers: docs/operate/class-paths.md says why. -->
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
-    <postgresql.version>42.7.13</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <ratis.version>3.3.0</ratis.version>
     <!-- That of micrometer.version. -->
     <prometheus.version>1.3.10</prometheus.version>
