@@ -9,6 +9,7 @@ import io.leasehold.spi.LinkageErrors;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisException;
+import io.netty.channel.ConnectTimeoutException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -58,6 +59,9 @@ final class Failure extends Exception {
     private static final String A_STRING = "a string. If it is a hash that Leasehold wrote, migrate:"
             + " save that writer's 'leasehold list --json' to FILE, and run 'leasehold import FILE --term N' on a new"
             + " namespace (docs/operate/upgrade.md)";
+
+    /** Causes may form a circle. */
+    private static final int MAX_DEPTH = 10;
 
     private final Throwable reason;
 
@@ -130,7 +134,7 @@ final class Failure extends Exception {
                         error -> error.getCause() == null && error.getSuppressed().length > 0
                                 ? error.getSuppressed()[0]
                                 : error.getCause())
-                .limit(10);
+                .limit(MAX_DEPTH);
     }
 
     private boolean hasMessage(Pattern pattern) {
@@ -144,6 +148,17 @@ final class Failure extends Exception {
             return false;
         }
         return hasMessage(BUSY) || causes().anyMatch(error -> CLOSED_BEFORE_HANDSHAKE.equals(error.getMessage()));
+    }
+
+    /** Whether a TCP handshake has timed out, with any of the nodes or sentinels that were asked. */
+    boolean isOfSilentAddress() {
+        return isOfSilentAddress(reason, MAX_DEPTH);
+    }
+
+    private static boolean isOfSilentAddress(Throwable error, int depth) {
+        Stream<Throwable> nested = Stream.concat(Stream.ofNullable(error.getCause()), Stream.of(error.getSuppressed()));
+        return error instanceof ConnectTimeoutException
+                || (depth > 1 && nested.anyMatch(each -> isOfSilentAddress(each, depth - 1)));
     }
 
     /** Whether surely nothing changed, and the same request may succeed in a moment, at this server or another one. */

@@ -99,9 +99,11 @@ final class MasterSearch {
             InetSocketAddress address = newest.get().address();
             master.complete(Servers.at(address.getHostString(), address.getPort(), uri));
         } else {
-            master.completeExceptionally(new RedisConnectionException(
+            RedisConnectionException failure = new RedisConnectionException(
                     "no sentinel names the master '" + uri.getSentinelMasterId() + "'",
-                    new Failure(failures.get(0)).reason()));
+                    new Failure(failures.get(0)).reason());
+            failures.stream().skip(1).forEach(failure::addSuppressed);
+            master.completeExceptionally(failure);
         }
     }
 }

@@ -106,15 +106,20 @@ public final class RedisLeases implements ProviderBuilder {
      */
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return LinkageErrors.whileOpening(() ->
-                new RedisProviderFactory().open(own -> connect(servers.apply(own), settings.build(), own), context));
+        return LinkageErrors.whileOpening(() -> new RedisProviderFactory()
+                .open(own -> connect(servers.apply(own), settings.build(), own, /* isOwnClient= */ false), context));
     }
 
-    /** The servers are closed with the provider, or at once if it cannot be opened. */
-    static RecordStore connect(Servers servers, ProviderSettings settings, ProviderContext context) {
+    /**
+     * The servers are closed with the provider, or at once if it cannot be opened.
+     *
+     * @param isOwnClient ours gives a TCP handshake only a part of the time for opening, so that is repeated. The application's has chosen its own limit
+     */
+    static RecordStore connect(
+            Servers servers, ProviderSettings settings, ProviderContext context, boolean isOwnClient) {
         try {
             RecordStore store = new RedisRecordStore(servers, settings, context.clock());
-            new ServerSettings(servers, context).requireSafe();
+            new ServerSettings(servers, context, /* repeatsHandshakes= */ isOwnClient).requireSafe();
             return store;
         } catch (InterruptedException | Failure | RuntimeException e) {
             servers.close();

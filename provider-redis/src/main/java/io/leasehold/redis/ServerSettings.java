@@ -9,6 +9,7 @@ import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.spi.Deadline;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -34,17 +35,20 @@ final class ServerSettings {
 
     private final Servers servers;
     private final ProviderContext context;
+    private final boolean repeatsHandshakes;
     private final Map<Server, Facts> known = new ConcurrentHashMap<>();
     private final Map<Server, Long> askedNanos = new ConcurrentHashMap<>();
 
-    ServerSettings(Servers servers, ProviderContext context) {
+    /** {@code repeatsHandshakes} says whether the opening goes on after a TCP handshake has timed out. */
+    ServerSettings(Servers servers, ProviderContext context, boolean repeatsHandshakes) {
         this.servers = servers;
         this.context = context;
+        this.repeatsHandshakes = repeatsHandshakes;
     }
 
     /** Blocks until each server has told its settings, for at most the time that a connection may take. */
     void requireSafe() throws InterruptedException, Failure {
-        List<Server> all = servers.all(); // of a cluster, this reads the map of slots
+        List<Server> all = awaitServers();
         servers.reportTo(this);
         Deadline deadline = new Deadline(servers.connectTimeout(), context.clock());
         for (Server server : all) {
@@ -54,6 +58,20 @@ final class ServerSettings {
         }
         if (!haveReplicas()) { // only now: each failover leaves the new master alone for a moment
             context.withdrawn(Capability.SURVIVES_FAILOVER, "the server " + SharedPhrases.NO_REPLICA);
+        }
+    }
+
+    /** Of a cluster, this reads the map of slots. */
+    private List<Server> awaitServers() {
+        Deadline deadline = new Deadline(servers.connectTimeout(), context.clock());
+        while (true) {
+            try {
+                return servers.all();
+            } catch (RedisException e) {
+                if (deadline.isOver() || !needsAnotherHandshake(new Failure(e))) {
+                    throw e;
+                }
+            }
         }
     }
 
@@ -71,12 +89,18 @@ final class ServerSettings {
                             "Redis is still loading its data after " + Durations.rounded(deadline.timeout()));
                 }
             } catch (Failure e) {
-                if (!hasTime || deadline.isOver() || !(e.isOfBusyServer() || (isFirst && e.isWorthAnotherTry()))) {
+                boolean mayRepeat =
+                        e.isOfBusyServer() || needsAnotherHandshake(e) || (isFirst && e.isWorthAnotherTry());
+                if (!hasTime || deadline.isOver() || !mayRepeat) {
                     throw e;
                 }
             }
             TimeUnit.NANOSECONDS.sleep(WHILE_LOADING.toNanos());
         }
+    }
+
+    private boolean needsAnotherHandshake(Failure failure) {
+        return repeatsHandshakes && failure.isOfSilentAddress();
     }
 
     /** A connection for requests was made. Then it is too late to refuse. */

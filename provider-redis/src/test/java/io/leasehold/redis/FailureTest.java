@@ -9,7 +9,9 @@ import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisException;
+import io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -21,6 +23,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FailureTest {
 
     private static final String KEY = "orders";
+
+    @Test
+    void aSilentAddressIsFoundAmongThoseThatRefuse() {
+        RedisConnectionException ofAll = new RedisConnectionException("no node", new ConnectException("refused"));
+        assertThat(new Failure(ofAll).isOfSilentAddress()).isFalse();
+
+        ofAll.addSuppressed(new RedisConnectionException("second node", new ConnectException("refused")));
+        ofAll.addSuppressed(new RedisConnectionException("third node", new ConnectTimeoutException("timed out")));
+        assertThat(Failure.notSent(ofAll).isOfSilentAddress()).isTrue();
+    }
 
     @Test
     void aConnectionThatFailsWithALinkageErrorIsNotTriedAgain() {
