@@ -9,13 +9,14 @@ import java.util.regex.Pattern;
  * A member of a group and its address. Its text form is {@code id=host:port}; an IPv6 address stands in brackets.
  *
  * @param id 1 to 64 letters, digits, dots, hyphens and underscores; it is never used again for another disk
- * @param host the name or address under which members and clients reach it
+ * @param host the name or address under which members and clients reach it. An IPv6 address gets its brackets if it lacks them
  * @param port where members and clients connect
  */
 public record RaftMember(String id, String host, int port) {
 
     private static final int LARGEST_PORT = 65_535;
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final Pattern BARE_IPV6 = Pattern.compile("([0-9A-Fa-f]*:){2,}[0-9A-Fa-f.]*");
     private static final Pattern FORM =
             Pattern.compile("(?<id>[^=]+)=(?<host>\\[[0-9A-Fa-f:.]+]|[^:\\s/,]+):(?<port>[0-9]{1,5})");
 
@@ -35,6 +36,9 @@ public record RaftMember(String id, String host, int port) {
         if (port < 1 || port > LARGEST_PORT) {
             throw new IllegalArgumentException(
                     "port of member '" + id + "' is " + port + "; the limits are 1 and " + LARGEST_PORT);
+        }
+        if (BARE_IPV6.matcher(host).matches()) {
+            host = "[" + host + "]";
         }
     }
 

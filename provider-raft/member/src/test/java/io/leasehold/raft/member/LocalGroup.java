@@ -29,8 +29,12 @@ public final class LocalGroup implements AutoCloseable {
     private final Map<Integer, RaftLeaseNode> nodes = new HashMap<>();
 
     public LocalGroup(Path directory, int size, Map<String, String> settings) {
+        this(directory, Ports.members(size), settings);
+    }
+
+    LocalGroup(Path directory, List<RaftMember> members, Map<String, String> settings) {
         this.directory = directory;
-        this.members = Ports.members(size);
+        this.members = members;
         this.settings = new HashMap<>(settings);
     }
 
