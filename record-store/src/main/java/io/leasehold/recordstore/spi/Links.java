@@ -57,6 +57,11 @@ interface Links<C> {
         return null;
     }
 
+    /** Whether a call should wait for a link that is in use, because a login would only add to the work of a busy server. */
+    default boolean isServerBusy() {
+        return false;
+    }
+
     /** Takes what was opened; null if that has failed. */
     default void endOpening(@Nullable C connection) {}
 
