@@ -3,6 +3,7 @@ package io.leasehold.history;
 import io.leasehold.Durations;
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
+import io.leasehold.LeaseId;
 import io.leasehold.history.CheckReport.Violation;
 import io.leasehold.history.LeaseHistory.Conflict;
 import io.leasehold.history.LeaseHistory.Event;
@@ -297,7 +298,9 @@ public final class HistoryChecker {
             for (Event event : refusals) {
                 Entry.GateRefused refusal = (Entry.GateRefused) event.entry();
                 String refused = "gate '" + refusal.gate() + "' refused " + text(refusal.fence());
-                boolean isKnown = known.contains(refusal.highest()) || history.mayBeGranted(refusal.highest(), event);
+                boolean isKnown = known.contains(refusal.highest())
+                        || history.mayBeGranted(refusal.highest(), event)
+                        || isFloor(refusal.highest());
                 if (!excludes(refusal.highest(), refusal.fence())) {
                     violation(refused + " although its highest is " + text(refusal.highest()), event);
                 } else if (!isKnown && !passed.isEmpty() && passed.get(0).nanoTime() < event.nanoTime()) {
@@ -306,6 +309,11 @@ public final class HistoryChecker {
                             event);
                 }
             }
+        }
+
+        /** A gate that has pruned a key names its floor, which belongs to no lease of that key. */
+        private static boolean isFloor(Fence highest) {
+            return highest.leaseId().equals(new LeaseId(0, 0));
         }
 
         /** Whether a gate that let the first fence pass must refuse the second. */

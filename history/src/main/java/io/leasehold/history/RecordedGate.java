@@ -1,6 +1,7 @@
 package io.leasehold.history;
 
 import io.leasehold.Fence;
+import io.leasehold.LeaseClient;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
 import java.util.concurrent.Callable;
@@ -45,6 +46,11 @@ public final class RecordedGate implements FencingGate {
     @Override
     public <T extends @Nullable Object> T read(Fence fence, Callable<T> read) throws Exception {
         return recorded(fence, read, gate::read);
+    }
+
+    @Override
+    public long prune(LeaseClient leases, String prefix) throws Exception {
+        return gate.prune(leases, prefix);
     }
 
     /** {@link FencingGate#write} or {@link FencingGate#read}. */

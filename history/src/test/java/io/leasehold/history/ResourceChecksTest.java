@@ -4,6 +4,7 @@ import static io.leasehold.history.Story.fence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Fence;
+import io.leasehold.StaleTokenException;
 import org.junit.jupiter.api.Test;
 
 /** H4 and H5 on histories told by hand. */
@@ -89,6 +90,16 @@ class ResourceChecksTest {
         assertThat(bothGranted().passed(2, A).gateRefused(22, B, fence(8, 8)).violations(Check.H4))
                 .singleElement()
                 .satisfies(violation -> assertThat(violation.message()).contains("never passed"));
+    }
+
+    @Test
+    void h4_acceptsARefusalByTheFloorOfAPrunedGateOnlyUpToThatFloor() {
+        Fence floorAboveA = StaleTokenException.belowFloor(A, B.token()).highest();
+        assertThat(bothGranted().passed(2, A).gateRefused(22, A, floorAboveA).violations(Check.H4))
+                .isEmpty();
+        Fence floorBelowB = StaleTokenException.belowFloor(B, A.token()).highest();
+        assertThat(bothGranted().passed(2, A).gateRefused(22, B, floorBelowB).violations(Check.H4))
+                .hasSize(1);
     }
 
     @Test

@@ -134,6 +134,11 @@ public final class LeaseholdMetrics implements MeterBinder {
                     throw e;
                 }
             }
+
+            @Override
+            public long prune(LeaseClient leases, String prefix) throws Exception {
+                return gate.prune(leases, prefix);
+            }
         };
     }
 

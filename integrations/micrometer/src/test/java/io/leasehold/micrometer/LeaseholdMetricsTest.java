@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Fence;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
@@ -12,6 +13,7 @@ import io.leasehold.fencing.FencingGate;
 import io.leasehold.recipe.LeaderElection;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.tck.internal.harness.ForgettingStore;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.TestLeases;
@@ -120,6 +122,22 @@ class LeaseholdMetricsTest {
         gate.enter(leases.takeOver(late.key()).fence());
         assertThatThrownBy(() -> gate.write(late.fence(), () -> "damage")).isInstanceOf(StaleTokenException.class);
         assertThat(registry.get("leasehold.gate.refused").counter().count()).isEqualTo(1);
+    }
+
+    @Test
+    void aCountedGateIsPrunedAndCountsEachRefusalOnce() throws Exception {
+        FencingGate gate = metrics.count(FencingGate.inMemory());
+        try (ForgettingStore store = new ForgettingStore()) {
+            Fence old = store.use("order/1");
+            gate.enter(old);
+            store.forget("order/");
+            assertThat(gate.prune(store.client(), "order/")).isOne();
+
+            assertThatThrownBy(() -> gate.enter(old)).isInstanceOf(StaleTokenException.class);
+            assertThatThrownBy(() -> gate.read(old, () -> "stale")).isInstanceOf(StaleTokenException.class);
+            assertThatThrownBy(() -> gate.write(old, () -> "damage")).isInstanceOf(StaleTokenException.class);
+            assertThat(registry.get("leasehold.gate.refused").counter().count()).isEqualTo(3);
+        }
     }
 
     @Test
