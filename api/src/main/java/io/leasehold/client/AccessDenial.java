@@ -9,7 +9,9 @@ final class AccessDenial {
     private static final Pattern WORDS =
             Pattern.compile("(?i:(permission|access|command) denied|not authorized|is forbidden|authentication failed)"
                     + "|\\b(NOPERM|WRONGPASS|NOAUTH|NoAuth|AccessDenied|PERMISSION_DENIED|UNAUTHENTICATED|Unauthorized"
-                    + "|AuthenticationFailed|AuthorizationFailure|AuthorizationPermissionMismatch)\\b");
+                    + "|AuthenticationFailed|AuthorizationFailure|AuthorizationPermissionMismatch"
+                    + "|AccessDeniedException|ExpiredToken|ExpiredTokenException|InvalidAccessKeyId|InvalidSignatureException"
+                    + "|MissingAuthenticationTokenException|SignatureDoesNotMatch|UnrecognizedClientException)\\b");
 
     private AccessDenial() {}
 
