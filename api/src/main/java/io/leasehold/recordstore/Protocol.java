@@ -9,6 +9,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.OwnSessions.Slot;
 import io.leasehold.recordstore.RecordStore.Life;
@@ -34,7 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The calls of one provider. {@link CasLoop} tells how each becomes reads and writes of records. {@link LeaseRules} decides what happens to a record, and
@@ -60,7 +61,7 @@ final class Protocol {
     private final String incarnation;
     private volatile boolean wasLastUnknownKeyNew;
 
-    Protocol(RecordStoreProvider.Builder settings, BooleanSupplier forgetsKeys) {
+    Protocol(RecordStoreProvider.Builder settings, Supplier<ProviderTraits> traits) {
         this.store = settings.store;
         this.clock = settings.context.clock();
         this.attempts = new OwnAttempts(settings);
@@ -72,7 +73,7 @@ final class Protocol {
         this.mayHaveForgotten = settings.traits.capabilities().contains(Capability.FORGETS_KEYS)
                 || settings.traits.withdrawn().containsKey(Capability.FORGETS_KEYS);
         this.incarnation = settings.incarnation;
-        this.shortLived = new ShortLivedKeys(this, forgetsKeys);
+        this.shortLived = new ShortLivedKeys(this, traits);
     }
 
     /**

@@ -58,7 +58,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
     private RecordStoreProvider(Builder settings, ProviderTraits traits) {
         this.store = settings.store;
         this.context = settings.context;
-        this.protocol = new Protocol(settings, () -> keeps(Capability.FORGETS_KEYS));
+        this.protocol = new Protocol(settings, this::traits);
         this.admin = new StoreAdmin(protocol, this::requireOpen, () -> keeps(Capability.FORGETS_KEYS));
         this.declared = traits.capabilities();
         this.maxConcurrentRequests = settings.maxConcurrentRequests;

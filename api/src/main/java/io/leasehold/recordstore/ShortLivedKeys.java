@@ -1,9 +1,11 @@
 package io.leasehold.recordstore;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.leasehold.Capability;
 import io.leasehold.FencingToken;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.spi.Deadline;
@@ -17,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +46,7 @@ final class ShortLivedKeys implements Sweeper {
     private static final int MAX_PENDING = 10_000;
 
     private final Protocol protocol;
-    private final BooleanSupplier forgetsKeys;
+    private final Supplier<ProviderTraits> traits;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     @GuardedBy("this")
@@ -58,9 +60,9 @@ final class ShortLivedKeys implements Sweeper {
 
     private record Freed(String key, Version version, long term, long generation, long nanos) {}
 
-    ShortLivedKeys(Protocol protocol, BooleanSupplier forgetsKeys) {
+    ShortLivedKeys(Protocol protocol, Supplier<ProviderTraits> traits) {
         this.protocol = protocol;
-        this.forgetsKeys = forgetsKeys;
+        this.traits = traits;
         this.dueUpToNanos = protocol.clock.nanoTime() - 1;
     }
 
@@ -73,11 +75,17 @@ final class ShortLivedKeys implements Sweeper {
                 || protocol.isOfAnotherLife(record)) {
             return;
         }
-        if (forgetsKeys.getAsBoolean()) {
+        if (forgetsKeys()) {
             add(new Freed(record.key(), last.version(), record.term(), record.generation(), 0));
         } else {
-            warnOnce("the records of short-lived keys stay, because the provider lacks FORGETS_KEYS");
+            String reason = traits.get().withdrawn().get(Capability.FORGETS_KEYS);
+            warnOnce("the records of short-lived keys stay, because the provider lacks FORGETS_KEYS"
+                    + (reason == null ? "" : ": " + reason));
         }
+    }
+
+    private boolean forgetsKeys() {
+        return traits.get().capabilities().contains(Capability.FORGETS_KEYS);
     }
 
     private synchronized void add(Freed freed) {
@@ -161,7 +169,7 @@ final class ShortLivedKeys implements Sweeper {
     }
 
     private void delete(List<Freed> batch, Deadline deadline) throws InterruptedException {
-        if (batch.isEmpty() || !forgetsKeys.getAsBoolean()) {
+        if (batch.isEmpty() || !forgetsKeys()) {
             return;
         }
         boolean isDone = false;

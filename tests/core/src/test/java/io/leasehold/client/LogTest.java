@@ -6,6 +6,9 @@ import io.leasehold.Capability;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderContext;
+import io.leasehold.recordstore.InMemoryRecordStore;
+import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.ScriptedProvider;
@@ -40,7 +43,10 @@ class LogTest {
     }
 
     private static int replaceLevel(int level) throws ReflectiveOperationException {
-        Logger logger = LoggerFactory.getLogger(LeaseClient.class);
+        return replaceLevel(LoggerFactory.getLogger(LeaseClient.class), level);
+    }
+
+    private static int replaceLevel(Logger logger, int level) throws ReflectiveOperationException {
         Field field = SimpleLogger.class.getDeclaredField("currentLogLevel"); // it has no setter
         field.setAccessible(true);
         int before = field.getInt(logger);
@@ -116,6 +122,32 @@ class LogTest {
                 .singleElement()
                 .asString()
                 .contains("INFO");
+    }
+
+    @Test
+    void theWarningAboutShortLivedKeysSaysWhyTheirRecordsStay() throws Exception {
+        ManualClock clock = new ManualClock();
+        StoreFeatures features = StoreFeatures.builder()
+                .capabilities(Capability.FORGETS_KEYS)
+                .without(Capability.FORGETS_KEYS, "set forget-keys=on")
+                .build();
+        Logger logger = LoggerFactory.getLogger("io.leasehold.recordstore.ShortLivedKeys");
+        int before = replaceLevel(logger, Level.WARN.toInt());
+        try (LeaseClient client = LeaseClient.builder()
+                .provider(context -> RecordStoreProvider.over(
+                                new InMemoryRecordStore(new InMemoryRecordStore.Table(), clock), context)
+                        .features(features)
+                        .build())
+                .clock(clock)
+                .open()) {
+            Lease lease = client.acquire(Bench.spec("order/1").shortLived());
+            assertThat(logged(lease::close))
+                    .singleElement()
+                    .asString()
+                    .contains("WARN", "short-lived keys stay", "set forget-keys=on");
+        } finally {
+            replaceLevel(logger, before);
+        }
     }
 
     @Test
