@@ -8,6 +8,7 @@ import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.recipe.LeaseSet;
@@ -16,6 +17,8 @@ import io.leasehold.recipe.ReadWriteLeases;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.testing.FlakyProvider.Fault;
+import io.leasehold.testing.FlakyProvider.Verb;
 import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -33,6 +36,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StoppedWaiterTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);
+
+    /** The promised second, and room for a busy machine. */
+    private static final Duration MAX_TIME_OF_HOOK = Duration.ofSeconds(5);
+
     private static final LeaseSpec SPEC = LeaseSpec.of("orders");
 
     private final InMemoryRecordStore.Table table = new InMemoryRecordStore.Table();
@@ -115,6 +122,65 @@ class StoppedWaiterTest {
         }
     }
 
+    @Test
+    void aSilentStoreDoesNotKeepAJvmThatExitsFromATimeout() throws Exception {
+        try (Lease held = other.acquire(SPEC)) {
+            CompletableFuture<Lease> unused = stopped.acquireAsync(SPEC, LONG);
+            await().until(() -> !keysOfStopped().isEmpty());
+            beforeWrite = answers::join;
+            FutureTask<Void> exit = new FutureTask<>(() -> {
+                runHook();
+                return null;
+            });
+            // the callback blocks the one thread that all timeouts of futures share, as System.exit would
+            CompletableFuture<Void> late = new CompletableFuture<>();
+            var unusedToo = late.whenComplete((result, timeout) -> exit.run());
+            var unusedAgain = late.orTimeout(1, TimeUnit.MILLISECONDS);
+            exit.get();
+            assertThat(keysOfStopped()).containsExactly("orders");
+        }
+    }
+
+    @Test
+    void aClientThatHasNeverWaitedSendsNothingAtTheExit() throws Exception {
+        try (Bench bench = new Bench();
+                LeaseClient client = openInVirtualTime(bench)) {
+            bench.provider.cut(Fault.DROP_ANSWER);
+            assertThatThrownBy(() -> client.tryAcquire(SPEC)).isInstanceOf(LeaseOutcomeUnknownException.class);
+            int releases = bench.provider.requests(Verb.RELEASE);
+            runHook(client);
+            assertThat(bench.provider.requests(Verb.RELEASE)).isEqualTo(releases);
+
+            bench.provider.heal();
+            bench.advance(Duration.ofSeconds(1));
+            assertThat(bench.provider.requests(Verb.RELEASE))
+                    .as("the release was still owed")
+                    .isGreaterThan(releases);
+        }
+    }
+
+    @Test
+    void aCallerThatComesAfterTheHookTakesNoPlace() throws Exception {
+        try (Bench bench = new Bench();
+                LeaseClient client = openInVirtualTime(bench)) {
+            bench.acquire(SPEC.key());
+            runHook(client);
+            int acquires = bench.provider.requests(Verb.ACQUIRE);
+            assertThatThrownBy(client.acquireAsync(SPEC, LONG)::join).hasCauseInstanceOf(IllegalStateException.class);
+            assertThat(bench.provider.requests(Verb.ACQUIRE)).isEqualTo(acquires);
+        }
+    }
+
+    /** Unlike the bench's own client, it has a hook. */
+    private static LeaseClient openInVirtualTime(Bench bench) {
+        return LeaseClient.builder()
+                .provider(bench.provider)
+                .clock(bench.clock)
+                .requestExecutor(Runnable::run)
+                .callbackExecutor(Runnable::run)
+                .open();
+    }
+
     private void slowWritesDown() {
         beforeWrite = () -> new CompletableFuture<Void>()
                 .completeOnTimeout(null, 50, TimeUnit.MILLISECONDS)
@@ -122,11 +188,15 @@ class StoppedWaiterTest {
     }
 
     private void runHook() throws Exception {
-        Thread hook = (Thread) field(((Optional<?>) field(stopped, "shutdownHook")).orElseThrow(), "thread");
+        runHook(stopped);
+    }
+
+    private static void runHook(LeaseClient client) throws Exception {
+        Thread hook = (Thread) field(((Optional<?>) field(client, "shutdownHook")).orElseThrow(), "thread");
         assertThat(Runtime.getRuntime().removeShutdownHook(hook)).isTrue();
         hook.start();
-        hook.join(LONG.toMillis());
-        assertThat(hook.isAlive()).isFalse();
+        hook.join(MAX_TIME_OF_HOOK.toMillis());
+        assertThat(hook.isAlive()).as("the hook still runs").isFalse();
     }
 
     private static Object field(Object owner, String name) throws ReflectiveOperationException {
