@@ -12,6 +12,7 @@ import io.leasehold.recipe.LeaseSet;
 import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.ReadWriteLeases;
 import io.leasehold.recipe.SimulatedRecipes;
+import io.leasehold.simulation.Scenario.Notifies;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -208,6 +209,42 @@ class FinishedHoldTest {
             world.time.pass(2);
             assertThat(secondsOf(() -> newClient().acquire(SPEC, Duration.ofSeconds(2))))
                     .isBetween(TTL, TTL + 1);
+        });
+    }
+
+    @Test
+    void r17_2_aPlaceInTheQueueOnTheNextServerDoesNotBeginAHoldAgain() {
+        world.scenario.hasAges = true;
+        world.scenario.hasEpochs = true;
+        play(() -> {
+            leaveFinishedHold(Way.KEY);
+            world.server.restart(1, 0);
+            world.time.pass(2);
+            CompletableFuture<Lease> call = newClient().acquireAsync(SPEC, Duration.ofHours(1));
+            world.time.pass(1);
+            // that write has given the record an age on this server
+            assertThat(world.server.record(World.KEY).queue()).hasSize(1);
+            world.time.pass(1.3 * TTL);
+            assertThat(call).isCompleted();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void r17_2_aWaiterBehindAnotherDoesNotSleepThroughAFinishedHold(Notifies notifies) {
+        world.scenario.notifies = notifies;
+        play(() -> {
+            leaveFinishedHold(Way.KEY);
+            Participant first = recipes.start();
+            CompletableFuture<Lease> unused = first.client.acquireAsync(SPEC, Duration.ofHours(1));
+            world.time.pass(1);
+            recipes.crash(first);
+            assertThat(world.server.record(World.KEY).queue()).hasSize(1);
+            LeaseClient second = newClient();
+            assertThat(second.inspect(World.KEY)).isPresent();
+            // if it joined on the record that it remembers, its next poll would come after a quarter of the hold
+            assertThat(secondsOf(() -> second.acquire(SPEC, Duration.ofHours(1))))
+                    .isBetween(TTL, 2 * TTL);
         });
     }
 
