@@ -106,6 +106,22 @@ class LauncherTest {
                 """)).isEqualTo("LEASEHOLD_CLASSPATH\nk\ndoes not offer minimum holds\n");
     }
 
+    /** Newer JDKs would warn of Netty's native library, and the oldest has to accept the option. The checkout counts as built. */
+    @Test
+    void theLauncherOfACheckoutAllowsNativeAccess() throws Exception {
+        assertThat(bash("""
+                        source='%s'
+                        mkdir -p checkout/{.leasehold-build,build,packaging,cli,provider-raft/client} && cd checkout
+                        for file in leasehold build/maven.sh packaging/environment.sh; do cp "$source/$file" "$file"; done
+                        touch pom.xml {cli,provider-raft/client}/pom.xml
+                        export JAVA_HOME=$HOME/runtime
+                        printf '%%s\\n' "$JAVA_HOME/bin/java" "$HOME/lib/leasehold.jar" >.leasehold-build/current
+                        sh -x leasehold exec k -- echo ran 2>trace
+                        grep '^+ exec .*bin/java' trace | grep -o 'enable-native-access=[A-Z-]*'
+                        """.formatted(Path.of("..").toAbsolutePath())))
+                .isEqualTo("ran\nenable-native-access=ALL-UNNAMED\n");
+    }
+
     /** The shell's trace shows how much of the file the launcher has read. */
     @Test
     void anOversizedProviderFileIsRefusedUnread() throws Exception {
