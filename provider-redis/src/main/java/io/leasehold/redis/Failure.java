@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -152,13 +153,20 @@ final class Failure extends Exception {
 
     /** Whether a TCP handshake has timed out, with any of the nodes or sentinels that were asked. */
     boolean isOfSilentAddress() {
-        return isOfSilentAddress(reason, MAX_DEPTH);
+        return hasAny(reason, ConnectTimeoutException.class::isInstance, MAX_DEPTH);
     }
 
-    private static boolean isOfSilentAddress(Throwable error, int depth) {
+    /** Whether any of them has refused the login. */
+    boolean hasRefusedLogin() {
+        return hasAny(
+                reason,
+                error -> isAnswer(error) && WRONG_LOGIN.matcher(text(error)).matches(),
+                MAX_DEPTH);
+    }
+
+    private static boolean hasAny(Throwable error, Predicate<Throwable> wanted, int depth) {
         Stream<Throwable> nested = Stream.concat(Stream.ofNullable(error.getCause()), Stream.of(error.getSuppressed()));
-        return error instanceof ConnectTimeoutException
-                || (depth > 1 && nested.anyMatch(each -> isOfSilentAddress(each, depth - 1)));
+        return wanted.test(error) || (depth > 1 && nested.anyMatch(each -> hasAny(each, wanted, depth - 1)));
     }
 
     /** Whether surely nothing changed, and the same request may succeed in a moment, at this server or another one. */

@@ -2,6 +2,7 @@ package io.leasehold.redis;
 
 import io.leasehold.Capability;
 import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.UnsafeBackendException;
@@ -31,6 +32,7 @@ import java.util.stream.Stream;
 final class ServerSettings {
 
     private static final Duration WHILE_LOADING = Duration.ofMillis(200);
+    private static final Duration LAST_ROUND = Duration.ofMillis(500);
     private static final Duration BESIDE_REQUESTS = Duration.ofSeconds(5);
 
     private final Servers servers;
@@ -46,11 +48,32 @@ final class ServerSettings {
         this.repeatsHandshakes = repeatsHandshakes;
     }
 
-    /** Blocks until each server has told its settings, for at most the time that a connection may take. */
+    /** Blocks until each server has told its settings. After a handshake that has timed out, it begins again until the time for opening is over. */
     void requireSafe() throws InterruptedException, Failure {
-        List<Server> all = awaitServers();
+        Deadline opening = new Deadline(servers.connectTimeout(), LeaseClock.system()); // handshakes take real time
+        Failure lastSilence = null;
+        while (true) {
+            try {
+                askAll(lastSilence == null ? opening.timeout() : Durations.max(opening.left(), LAST_ROUND));
+                return;
+            } catch (Failure | RedisException e) {
+                Failure failure = e instanceof Failure own ? own : new Failure(e);
+                if (opening.isOver() && lastSilence != null) {
+                    throw lastSilence; // the last round was cut short, and so does not name the address
+                } else if (opening.isOver() || !needsAnotherHandshake(failure)) {
+                    throw e;
+                } else if (e instanceof Failure) {
+                    servers.lookAgain(); // a cluster may have replaced the silent master
+                }
+                lastSilence = failure;
+            }
+        }
+    }
+
+    private void askAll(Duration timeout) throws InterruptedException, Failure {
+        List<Server> all = servers.all(); // of a cluster, this reads the map of slots
         servers.reportTo(this);
-        Deadline deadline = new Deadline(servers.connectTimeout(), context.clock());
+        Deadline deadline = new Deadline(timeout, context.clock());
         for (Server server : all) {
             Facts facts = awaitFacts(server, deadline);
             facts.requireSafe(servers.isCluster());
@@ -58,20 +81,6 @@ final class ServerSettings {
         }
         if (!haveReplicas()) { // only now: each failover leaves the new master alone for a moment
             context.withdrawn(Capability.SURVIVES_FAILOVER, "the server " + SharedPhrases.NO_REPLICA);
-        }
-    }
-
-    /** Of a cluster, this reads the map of slots. */
-    private List<Server> awaitServers() {
-        Deadline deadline = new Deadline(servers.connectTimeout(), context.clock());
-        while (true) {
-            try {
-                return servers.all();
-            } catch (RedisException e) {
-                if (deadline.isOver() || !needsAnotherHandshake(new Failure(e))) {
-                    throw e;
-                }
-            }
         }
     }
 
@@ -90,7 +99,7 @@ final class ServerSettings {
                 }
             } catch (Failure e) {
                 boolean mayRepeat =
-                        e.isOfBusyServer() || needsAnotherHandshake(e) || (isFirst && e.isWorthAnotherTry());
+                        e.isOfBusyServer() || (isFirst && e.isWorthAnotherTry() && !needsAnotherHandshake(e));
                 if (!hasTime || deadline.isOver() || !mayRepeat) {
                     throw e;
                 }
@@ -100,7 +109,7 @@ final class ServerSettings {
     }
 
     private boolean needsAnotherHandshake(Failure failure) {
-        return repeatsHandshakes && failure.isOfSilentAddress();
+        return repeatsHandshakes && failure.isOfSilentAddress() && !failure.hasRefusedLogin();
     }
 
     /** A connection for requests was made. Then it is too late to refuse. */

@@ -9,6 +9,7 @@ import io.leasehold.servers.FullListener;
 import io.leasehold.servers.RedisLauncher;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.tck.ServerProcess;
+import io.leasehold.testing.ManualClock;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisClient;
@@ -81,8 +82,50 @@ class LateNetworkTest {
     @ValueSource(strings = {"redis://%s", "redis-sentinel://%s/main", "redis-cluster://%s"})
     void theOpeningEndsIfTheAddressStaysSilent(String uri) throws Exception {
         try (FullListener silent = new FullListener("127.0.0.1", 0)) {
-            assertThatThrownBy(() -> LeaseClient.open(uri.formatted("127.0.0.1:" + silent.port())))
+            // this clock stands still, while handshakes time out in real time
+            LeaseClient.Builder builder = LeaseClient.builder()
+                    .uri(uri.formatted("127.0.0.1:" + silent.port()))
+                    .clock(new ManualClock());
+            assertThatThrownBy(builder::open).isInstanceOf(LeaseUnavailableException.class);
+        }
+    }
+
+    @Test
+    void theErrorNamesTheSilentAddress() throws Exception {
+        try (FullListener silent = new FullListener("127.0.0.1", 0)) {
+            assertThatThrownBy(() -> LeaseClient.open("redis://127.0.0.1:" + silent.port()))
+                    .hasMessageContaining("127.0.0.1:" + silent.port());
+        }
+    }
+
+    @Test
+    void aRefusedLoginIsNotRepeatedForTheSakeOfASilentSeed() throws Exception {
+        try (FullListener silent = new FullListener("127.0.0.1", 0);
+                RedisServer node = RedisServer.start(directory, List.of())) {
+            node.command("ACL", "SETUSER", "app", "on", ">right");
+            assertThatThrownBy(() -> LeaseClient.open(
+                            "redis-cluster://app:wrong@127.0.0.1:" + node.port() + ",127.0.0.1:" + silent.port()))
                     .isInstanceOf(LeaseUnavailableException.class);
+            assertThat(node.info("errorstat_WRONGPASS")).isEqualTo("count=1");
+        }
+    }
+
+    @Test
+    void aClusterOpensThatReplacesASilentMasterMeanwhile() throws Exception {
+        try (ClusterServers cluster = ClusterServers.start(directory, Duration.ofSeconds(2), SHORT_BACKLOG)) {
+            String uri = "redis-cluster://127.0.0.1:" + cluster.masters().get(0).port();
+            RedisServer silent = cluster.masters().get(1);
+            LeaseClient.open(uri).close(); // loads the classes
+            silent.process().pause();
+            List<Socket> backlog = fillBacklog(silent.port());
+            try (LeaseClient client = LeaseClient.open(uri)) {
+                client.ping();
+            } finally {
+                silent.process().resume();
+                for (Socket socket : backlog) {
+                    socket.close();
+                }
+            }
         }
     }
 
