@@ -82,12 +82,22 @@ class BusyServerTest {
     }
 
     @Test
+    void aServerWhoseCommitsAreAlwaysSlowIsNotBusy() throws Exception {
+        for (int i = 0; i < 20; i++) {
+            answerAfter(1, 20, 20);
+        }
+        hang(8);
+        assertThat(call(LONG).await()).isEqualTo(9);
+    }
+
+    @Test
     void aServerThatStaysSlowerIsNoLongerBusy() throws Exception {
         answerAfter(1);
+        hang(1);
         for (int i = 0; i < 200; i++) {
             answerAfter(4);
         }
-        hang(8);
+        hang(7);
         assertThat(call(LONG).await()).isEqualTo(9);
     }
 
