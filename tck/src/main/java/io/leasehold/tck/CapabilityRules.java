@@ -85,9 +85,10 @@ interface CapabilityRules {
         assertThat(client.provider().traits().withdrawn().get(taken))
                 .as("the reason")
                 .isNotBlank();
-        assertThat(client.events(LeaseEvent.CapabilityWithdrawn.class))
-                .as("events about %s", taken)
-                .extracting(LeaseEvent.CapabilityWithdrawn::capability)
-                .contains(taken);
+        kit.await(
+                "events about " + taken,
+                kit.timeout(),
+                () -> client.events(LeaseEvent.CapabilityWithdrawn.class).stream()
+                        .anyMatch(event -> event.capability() == taken));
     }
 }

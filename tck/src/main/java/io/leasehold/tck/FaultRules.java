@@ -490,9 +490,11 @@ interface FaultRules {
             if (kit.declares(Capability.CLOCK_FREE_EXPIRY)) {
                 assertInstanceOf(HeldByOther.class, result, "a takeover after the back end's clock stepped by " + step);
             } else if (result instanceof Granted && !kit.isLockService()) {
-                assertThat(other.events(LeaseEvent.CapabilityWithdrawn.class))
-                        .as("reports of a step of the back end's clock")
-                        .isNotEmpty();
+                kit.await(
+                        "the report of a step of the back end's clock",
+                        kit.timeout(),
+                        () -> !other.events(LeaseEvent.CapabilityWithdrawn.class)
+                                .isEmpty());
             }
             if (result instanceof HeldByOther) {
                 kit.pass(kit.takeoverLimit());

@@ -227,6 +227,10 @@ interface LeakRules {
             freed = other.tryAcquire(key) instanceof Granted;
         }
         assertTrue(freed, "the key of a lease whose handle was forgotten is granted again");
+        kit.await(
+                "the report of the loss",
+                kit.timeout(),
+                () -> !forgetful.events(LeaseEvent.Lost.class).isEmpty());
         assertThat(forgetful.events(LeaseEvent.Lost.class))
                 .as("the loss of a forgotten lease is reported")
                 .hasSize(1);
