@@ -74,14 +74,20 @@ final class Headline {
         return runs.stream()
                 .filter(run -> run.provider().equals(store.suite() + task.endOfSuite()))
                 .findFirst()
-                .flatMap(run -> run.ours(work).map(ours -> number(ours) + ofRival(run, work)))
+                .flatMap(run -> run.ours(work).map(ours -> number(ours) + ofRival(run, task.workload())))
                 .orElse("-");
     }
 
-    private static String ofRival(Run run, String work) {
-        return Report.fastestRival(run, work)
+    private static String ofRival(Run run, Workload workload) {
+        return Report.fastestRival(run, workload.title)
                 .map(rival -> " (" + number(rival) + ")")
-                .orElse("");
+                .orElse(hasRivalThatCannotWait(run, workload) ? " (the other library does not wait)" : "");
+    }
+
+    /** Such a library is measured with free keys, and left out of the workloads with waiters. */
+    private static boolean hasRivalThatCannotWait(Run run, Workload workload) {
+        return workload != Workload.UNSEEN_KEY
+                && Report.fastestRival(run, Workload.UNSEEN_KEY.title).isPresent();
     }
 
     /** Two digits, because the rounds agree on no more. */

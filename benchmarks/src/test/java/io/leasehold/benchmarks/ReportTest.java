@@ -173,6 +173,16 @@ class ReportTest {
     }
 
     @Test
+    void theReadmeSaysWhyABusyKeyHasNoPeer() {
+        String suite = "mongodb-10ms";
+        Figure busy = new Figure(suite, Workload.BUSY_KEY.title, "leasehold", Role.OURS, "ops/s", List.of(27.0));
+        Run alone = new Run(suite, Map.of(), List.of(busy));
+        assertThat(headline(alone.completedBy(runOf(suite, "us", Workload.UNSEEN_KEY))))
+                .contains("| 1.5 (0.60) |", "| 27 (the other library does not wait) |");
+        assertThat(headline(alone)).contains("| 27 |");
+    }
+
+    @Test
     void theReadmeShowsTheWaitersIfASuiteLacksTheBusyKey() {
         assertThat(headline(
                         runOf("redis-10ms", "ops/s", Workload.BUSY_KEY, Workload.WAITERS),
