@@ -34,11 +34,15 @@ import java.util.stream.Stream;
 interface LeakRules {
 
     private static void requireNoMoreThan(Kit kit, OpenResources before, String story) {
+        requireNoMoreThan(kit, before, Duration.ofSeconds(10), story);
+    }
+
+    private static void requireNoMoreThan(Kit kit, OpenResources before, Duration timeout, String story) {
         int comeAndGo = 5;
         assertTrue(
                 KitTime.real()
                         .passUntil(
-                                Duration.ofSeconds(10),
+                                timeout,
                                 () -> OpenResources.now(kit.time()::pendingTimers)
                                         .isWithin(before, comeAndGo)),
                 () -> "left open after %s: %s, before it was %s"
@@ -112,7 +116,8 @@ interface LeakRules {
         assertThat(other.provider().openWatches())
                 .as("watches after %s cycles; after a quarter of them there were %s", cycles, watches)
                 .isLessThanOrEqualTo(watches);
-        requireNoMoreThan(kit, early, cycles + " cycles, compared with a quarter of them");
+        // slow answers make a pool grow, and it may keep its spare connections and threads for a minute
+        requireNoMoreThan(kit, early, Duration.ofSeconds(75), cycles + " cycles, compared with a quarter of them");
     }
 
     /** While the back end cannot be reached, a client sends few requests and needs less than 5 % of a core. */
