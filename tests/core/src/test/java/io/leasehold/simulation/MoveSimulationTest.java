@@ -38,7 +38,7 @@ class MoveSimulationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3ab54918", "15f443de", "a97dba53", "bdfd2f8a", "63da64db"})
+    @ValueSource(strings = {"3ab54918", "15f443de", "a97dba53", "bdfd2f8a", "63da64db", "2625ed0f"})
     @Tag("slow")
     void releasedClientsMoveBesideNewOnes(String release, @TempDir Path directory) throws Exception {
         play(50, List.of(Builds.TODAY, Builds.released(release, directory)));
