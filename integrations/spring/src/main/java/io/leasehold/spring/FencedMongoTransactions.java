@@ -225,6 +225,8 @@ public final class FencedMongoTransactions extends MongoTransactionManager {
                 return;
             }
             admitNewLeases();
+            announced.removeIf(LeaseScope::isDenied);
+            ofInner.removeIf(LeaseScope::isDenied);
             for (Fence fence : announced) {
                 boolean isNeededOutside =
                         suspended.stream().anyMatch(outer -> outer.hasSnapshot() && outer.announced.contains(fence));

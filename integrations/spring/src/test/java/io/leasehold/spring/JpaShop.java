@@ -1,7 +1,5 @@
 package io.leasehold.spring;
 
-import jakarta.persistence.CascadeType;
-import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.Embedded;
 import jakarta.persistence.Entity;
@@ -10,15 +8,8 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.FetchType;
 import jakarta.persistence.Id;
 import jakarta.persistence.ManyToOne;
-import jakarta.persistence.OneToMany;
-import jakarta.persistence.OneToOne;
 import jakarta.persistence.Version;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -52,56 +43,11 @@ final class JpaShop implements AutoCloseable {
 
         @ManyToOne(fetch = FetchType.LAZY)
         Customer customer;
-
-        @OneToMany(mappedBy = "bill", cascade = CascadeType.ALL, orphanRemoval = true)
-        Set<Line> lines = new HashSet<>();
-
-        @OneToOne(mappedBy = "bill", cascade = CascadeType.ALL, fetch = FetchType.LAZY)
-        Receipt receipt;
-
-        @ElementCollection
-        Set<String> tags = new HashSet<>();
-
-        @ElementCollection
-        List<Address> stops = new ArrayList<>();
     }
 
     @Embeddable
     public static class Address {
         String town;
-    }
-
-    @Entity(name = "Line")
-    public static class Line {
-        @Id
-        long id;
-
-        long amount;
-
-        @ElementCollection
-        Set<String> notes = new HashSet<>();
-
-        @ManyToOne(fetch = FetchType.LAZY)
-        Bill bill;
-
-        @Override
-        public boolean equals(Object other) {
-            return other instanceof Line line && line.id == id && line.amount == amount;
-        }
-
-        @Override
-        public int hashCode() {
-            return Objects.hash(id, amount);
-        }
-    }
-
-    @Entity(name = "Receipt")
-    public static class Receipt {
-        @Id
-        long id;
-
-        @OneToOne(fetch = FetchType.LAZY)
-        Bill bill;
     }
 
     /** Hibernate calls its getters. */
@@ -111,7 +57,6 @@ final class JpaShop implements AutoCloseable {
         private long visits;
         boolean isBroken;
         int reads;
-        boolean wasSetUnderLease;
 
         @Id
         public long getId() {
@@ -132,7 +77,6 @@ final class JpaShop implements AutoCloseable {
 
         public void setVisits(long visits) {
             this.visits = visits;
-            wasSetUnderLease = CurrentLease.find().isPresent();
         }
     }
 
@@ -145,13 +89,6 @@ final class JpaShop implements AutoCloseable {
 
         @Version
         long version;
-    }
-
-    /** Has no table, and only carries the result of a native query. */
-    @Entity(name = "Total")
-    public static class Total {
-        @Id
-        long id;
     }
 
     final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
@@ -168,16 +105,10 @@ final class JpaShop implements AutoCloseable {
         LocalContainerEntityManagerFactoryBean bean = new LocalContainerEntityManagerFactoryBean();
         bean.setDataSource(wrapping.apply(new DriverManagerDataSource(url)));
         bean.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        bean.setManagedTypes(PersistenceManagedTypes.of(Stream.of(
-                        Bill.class,
-                        Address.class,
-                        Line.class,
-                        Receipt.class,
-                        Customer.class,
-                        Invoice.class,
-                        Total.class)
-                .map(Class::getName)
-                .toArray(String[]::new)));
+        bean.setManagedTypes(
+                PersistenceManagedTypes.of(Stream.of(Bill.class, Address.class, Customer.class, Invoice.class)
+                        .map(Class::getName)
+                        .toArray(String[]::new)));
         bean.setJpaPropertyMap(Map.of(
                 "hibernate.hbm2ddl.auto", "create",
                 "hibernate.generate_statistics", "true",
@@ -187,19 +118,15 @@ final class JpaShop implements AutoCloseable {
         factory = bean.getObject();
         entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
         transactions = new JpaTransactionManager(factory);
-        elsewhere.execute("drop table Total");
     }
 
-    /** Leaves the bills 1 and 2 of customer 1. The first has the lines 1 and 2. */
+    /** Leaves the bills 1 and 2 of customer 1. */
     void reset() {
         elsewhere.execute("""
-                delete from Line; delete from Receipt; delete from Bill_tags; delete from Bill_stops;
                 delete from Bill; delete from Customer; delete from Invoice;
                 insert into Customer (id, visits) values (1, 0);
                 insert into Invoice (id, paid, version) values (1, 0, 0);
-                insert into Bill (id, paid, state, town, customer_id) values (1, 0, 'open', 'Ely', 1), (2, 0, 'open', 'Ely', 1);
-                insert into Bill_stops (Bill_id, town) values (1, 'Ely');
-                insert into Line (id, amount, bill_id) values (1, 0, 1), (2, 0, 1)
+                insert into Bill (id, paid, state, town, customer_id) values (1, 0, 'open', 'Ely', 1), (2, 0, 'open', 'Ely', 1)
                 """);
         statistics().clear();
     }

@@ -28,12 +28,16 @@ import io.leasehold.servers.RunningServer;
 import io.leasehold.spring.CurrentLease;
 import io.leasehold.spring.FencedMongoTransactions;
 import io.leasehold.spring.Leased;
+import io.leasehold.spring.internal.scope.Holding;
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.bson.BsonDocument;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterAll;
@@ -43,6 +47,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -189,6 +195,29 @@ class SpringDataMongoTest {
 
     private static void assertRefused(Runnable call) {
         assertThatThrownBy(call::run).isInstanceOf(StaleTokenException.class);
+    }
+
+    /** The scope is entered as for a call that its security check denies. The check reads in a transaction that joins, or in one of its own. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLeaseOfADeniedCallKeepsNoBatchFromCommitting(boolean joins) throws Exception {
+        Lease denied = context.getBean(LeaseClient.class).acquire(job);
+        calls.transaction(() -> {
+            if (!joins) {
+                save("first");
+            }
+            try (denied) {
+                Holding holding = new Holding(denied, () -> {});
+                holding.awaitDeferredChecks(true);
+                Runnable leave = LeaseScope.enter(denied, Optional.of(holding));
+                Consumer<Runnable> check = joins ? calls::transaction : calls::newTransaction;
+                check.accept(() -> mongo.findAll(Document.class, "invoices"));
+                leave.run();
+            }
+            successorOf(job);
+            save("last");
+        });
+        assertThat(saved()).contains("last");
     }
 
     @Test

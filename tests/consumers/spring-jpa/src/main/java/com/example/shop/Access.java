@@ -1,29 +1,18 @@
 package com.example.shop;
 
-import io.leasehold.spring.CurrentLease;
-import jakarta.persistence.EntityManager;
 import org.springframework.stereotype.Component;
 
-/** A permission that loads the order. */
+/** An ownership check, which loads the order. */
 @Component
 public class Access {
 
     private final Orders orders;
-    private final EntityManager entities;
-    private final Race race;
 
-    Access(Orders orders, EntityManager entities, Race race) {
-        this.entities = entities;
+    Access(Orders orders) {
         this.orders = orders;
-        this.race = race;
     }
 
-    public boolean allows(long orderId) {
-        entities.createNativeQuery("select count(*) as id from orders", Total.class).getResultList();
-        boolean exists = orders.findById(orderId).isPresent();
-        if (CurrentLease.find().isEmpty()) {
-            race.awaitOtherRequest();
-        }
-        return exists;
+    public boolean owns(String user, long orderId) {
+        return orders.findById(orderId).filter(order -> order.belongsTo(user)).isPresent();
     }
 }

@@ -2,7 +2,6 @@ package com.example.shop;
 
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
-import jakarta.persistence.Lob;
 import jakarta.persistence.Table;
 
 @Entity(name = "ShopOrder")
@@ -13,9 +12,11 @@ class Order {
 
     private long paid;
 
-    /** PostgreSQL reads it only in a transaction. */
-    @Lob
-    private String remarks;
+    private String owner;
+
+    boolean belongsTo(String user) {
+        return owner.equals(user);
+    }
 
     void addPayment(long cents) {
         paid += cents;

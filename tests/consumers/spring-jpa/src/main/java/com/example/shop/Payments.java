@@ -49,8 +49,16 @@ class Payments {
     }
 
     @PostMapping("/orders/{id}/own-payments")
-    void payOwn(@PathVariable long id, @RequestParam Optional<Isolation> transaction) {
-        within(transaction, () -> till.payOwn(id, 1));
+    void payOwn(
+            @PathVariable long id,
+            @RequestParam(defaultValue = "ann") String user,
+            @RequestParam Optional<Long> lookUp,
+            @RequestParam Optional<Isolation> transaction) {
+        within(transaction, () -> {
+            lookUp.ifPresent(orders::findById);
+            race.awaitOtherRequest();
+            till.payOwn(user, id, 1);
+        });
     }
 
     private void within(Optional<Isolation> transaction, Runnable work) {

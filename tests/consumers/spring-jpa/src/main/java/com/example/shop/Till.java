@@ -43,10 +43,10 @@ class Till {
         entities.find(Order.class, orderId, LockModeType.PESSIMISTIC_WRITE).addPayment(cents);
     }
 
-    @PreAuthorize("@access.allows(#orderId)")
+    @PreAuthorize("@access.owns(#user, #orderId)")
     @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
     @Transactional
-    public void payOwn(long orderId, long cents) {
+    public void payOwn(String user, long orderId, long cents) {
         orders.findById(orderId).orElseThrow().addPayment(cents);
     }
 }

@@ -54,6 +54,8 @@ class PaymentsDrillTest {
         start(database, settingsOfThePage());
         assertThat(lostBy("payments")).isZero();
         assertThat(lostBy("payments?lookUp=1")).isZero();
+        assertThat(lostBy("own-payments?lookUp=1")).isZero();
+        assertOnlyTheOwnerPays();
         assertThat(log).doesNotContain(STALE_ENTITY, SNAPSHOT);
 
         assertThat(lostBy("payments?transaction=DEFAULT&lookUp=1")).as("in a caller's transaction").isEqualTo(ROUNDS);
@@ -65,8 +67,11 @@ class PaymentsDrillTest {
     void withoutThemOnlyTheAdviceOfItsTableHelps(String database, CapturedOutput log) throws Exception {
         int lostToASnapshot = database.equals("mariadb") ? ROUNDS : 0;
         start(database);
-        assertThat(lostBy("own-payments")).as("after a permission").isZero();
-        assertThat(lostBy("own-payments?transaction=READ_COMMITTED")).isZero();
+        assertThat(lostBy("own-payments")).as("after an ownership check").isZero();
+        assertThat(lostBy("own-payments?lookUp=2")).as("after another entity, such as the user").isZero();
+        assertThat(lostBy("own-payments?transaction=DEFAULT")).isZero();
+        assertThat(lostBy("own-payments?transaction=READ_COMMITTED&lookUp=2")).isZero();
+        assertOnlyTheOwnerPays();
         assertThat(lostBy("payments?lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
         assertThat(lostBy("payments?transaction=DEFAULT&lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
         assertThat(lostBy("payments-found-again")).isZero();
@@ -105,11 +110,8 @@ class PaymentsDrillTest {
                     .properties(settings)
                     .run());
         }
-        boolean hasLargeObjects = database.equals("postgresql");
-        sql().execute("create table orders (id bigint primary key, paid bigint, remarks %s)"
-                .formatted(hasLargeObjects ? "oid" : "text"));
-        sql().execute("insert into orders values (1, 0, %s), (2, 0, null)"
-                .formatted(hasLargeObjects ? "lo_from_bytea(0, 'fragile')" : "'fragile'"));
+        sql().execute("create table orders (id bigint primary key, paid bigint, owner varchar(20))");
+        sql().execute("insert into orders values (1, 0, 'ann'), (2, 0, 'bob')");
     }
 
     private JdbcTemplate sql() {
@@ -125,6 +127,16 @@ class PaymentsDrillTest {
             answers.forEach(answer -> assertThat(answer.join().statusCode()).as(request).isEqualTo(200));
         }
         return 2 * ROUNDS - sql().queryForObject("select paid from orders where id = 1", Integer.class);
+    }
+
+    private void assertOnlyTheOwnerPays() {
+        sql().update("update orders set paid = 0");
+        for (int round = 0; round < ROUNDS; round++) {
+            CompletableFuture<HttpResponse<Void>> stranger = post(instances.get(0), "own-payments?user=bob");
+            assertThat(post(instances.get(1), "own-payments").join().statusCode()).isEqualTo(200);
+            assertThat(stranger.join().statusCode()).isEqualTo(403);
+        }
+        assertThat(sql().queryForObject("select paid from orders where id = 1", Integer.class)).isEqualTo(ROUNDS);
     }
 
     private CompletableFuture<HttpResponse<Void>> post(ConfigurableApplicationContext instance, String request) {

@@ -218,6 +218,7 @@ public final class ConnectionFence {
             gate().requireTransactionOfServer();
             transaction.isKnownToServer = true;
         }
+        transaction.fences.removeIf(LeaseScope::isDenied);
         transaction.fences.addAll(fences);
         transaction.hasWritten = true;
         obstacle(transaction.fences).ifPresent(this::refuse);
@@ -316,6 +317,7 @@ public final class ConnectionFence {
     }
 
     private boolean needsConfirmation() {
+        transaction.fences.removeIf(LeaseScope::isDenied);
         return transaction.hasWritten && !transaction.fences.isEmpty();
     }
 

@@ -1,0 +1,246 @@
+package io.leasehold.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseRecord;
+import io.leasehold.fencing.JdbcFencingGate;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInvocation;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.security.access.AccessDeniedException;
+import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.authorization.AuthorizationResult;
+import org.springframework.security.authorization.method.HandleAuthorizationDenied;
+import org.springframework.security.authorization.method.MethodAuthorizationDeniedHandler;
+import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** A batch makes many calls in one transaction, and catches the denials. */
+class DeniedInBatchTest {
+
+    private Instance instance;
+    private Till till;
+    private JdbcTemplate sql;
+
+    @EnableMethodSecurity
+    static class Application {
+        @Bean
+        DataSource dataSource() throws SQLException {
+            DataSource source = new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+            try (Connection connection = source.getConnection()) {
+                JdbcFencingGate.createTable(connection);
+            }
+            new JdbcTemplate(source).execute("""
+                    create table bills (id int primary key, owner varchar(9), paid int);
+                    create table audit (who varchar(9));
+                    insert into bills values (1, 'ann', 0), (2, 'bob', 0), (3, 'ann', 0)
+                    """);
+            return source;
+        }
+
+        @Bean
+        DataSourceTransactionManager transactions(DataSource source) {
+            return new DataSourceTransactionManager(source);
+        }
+
+        @Bean
+        JdbcTemplate sql(DataSource source) {
+            return new JdbcTemplate(source);
+        }
+
+        @Bean
+        Access access(JdbcTemplate sql) {
+            return new Access(sql);
+        }
+
+        @Bean
+        ConcurrentMapCacheManager caches() {
+            return new ConcurrentMapCacheManager();
+        }
+    }
+
+    @EnableTransactionManagement
+    static class SecurityFirst {}
+
+    @EnableTransactionManagement(order = 0)
+    static class TransactionFirst {}
+
+    @EnableCaching(order = 0)
+    static class CacheFirst {}
+
+    public static class Access {
+        private final JdbcTemplate sql;
+        boolean audits;
+
+        Access(JdbcTemplate sql) {
+            this.sql = sql;
+        }
+
+        public boolean owns(String user, int id) {
+            if (audits) {
+                sql.update("insert into audit values (?)", user);
+            }
+            return user.equals(sql.queryForObject("select owner from bills where id = ?", String.class, id));
+        }
+    }
+
+    static class Never implements MethodAuthorizationDeniedHandler {
+        @Override
+        public Object handleDeniedInvocation(MethodInvocation call, AuthorizationResult result) {
+            return new CompletableFuture<String>();
+        }
+    }
+
+    @PreAuthorize("@access.owns(#user, #id)")
+    static class Till {
+        private final JdbcTemplate sql;
+
+        Till(JdbcTemplate sql) {
+            this.sql = sql;
+        }
+
+        @Leased(value = "bill/#{#id}", atLeastFor = "1h", ifTaken = Leased.IfTaken.THROW)
+        @Transactional
+        public void pay(String user, int id) {
+            sql.update("update bills set paid = paid + 1 where id = ?", id);
+        }
+
+        @Leased("bill/#{#id}")
+        @Cacheable(cacheNames = "bills", key = "#id")
+        public String read(String user, int id) {
+            return "secret";
+        }
+
+        @Leased("bill/#{#id}")
+        @HandleAuthorizationDenied(handlerClass = Never.class)
+        public CompletableFuture<String> readLater(String user, int id) {
+            return CompletableFuture.completedFuture("secret");
+        }
+    }
+
+    private void start(Class<?> order) {
+        instance = Instance.of(
+                UUID.randomUUID().toString(),
+                context -> context.registerBean(FencedTransactions.class, () -> new FencedTransactions(key -> {})),
+                Application.class,
+                order,
+                Never.class,
+                Till.class);
+        till = instance.bean(Till.class);
+        sql = instance.bean(JdbcTemplate.class);
+    }
+
+    @AfterEach
+    void stop() {
+        sql.execute("shutdown");
+        instance.close();
+    }
+
+    private void batch(Runnable calls) {
+        new TransactionTemplate(instance.bean(PlatformTransactionManager.class))
+                .executeWithoutResult(status -> calls.run());
+    }
+
+    private static void assertDenied(Runnable call) {
+        assertThatThrownBy(call::run).isInstanceOf(AccessDeniedException.class);
+    }
+
+    private boolean isTaken(int id) {
+        try {
+            return instance.bean(LeaseClient.class)
+                    .inspect("bill/" + id)
+                    .filter(LeaseRecord::namesLease)
+                    .isPresent();
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private List<Integer> paid() {
+        return sql.queryForList("select paid from bills order by id", Integer.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {SecurityFirst.class, TransactionFirst.class})
+    void theOwnerPaysWhileTheBatchGoesOnAndTheBatchCommits(Class<?> order) {
+        start(order);
+        batch(() -> {
+            till.pay("ann", 1);
+            assertDenied(() -> till.pay("ann", 2));
+            CompletableFuture.runAsync(() -> till.pay("bob", 2)).join();
+            till.pay("ann", 3);
+        });
+        assertThat(paid()).containsExactly(1, 1, 1);
+    }
+
+    /** The check's own write makes the denied lease one of the transaction's fences. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void alsoIfTheCheckHasWritten(boolean writesAgain) {
+        start(SecurityFirst.class);
+        instance.bean(Access.class).audits = true;
+        batch(() -> {
+            assertDenied(() -> till.pay("ann", 2));
+            CompletableFuture.runAsync(() -> till.pay("bob", 2)).join();
+            if (writesAgain) {
+                till.pay("ann", 3);
+            }
+        });
+        assertThat(paid()).containsExactly(0, 1, writesAgain ? 1 : 0);
+        assertThat(sql.queryForList("select distinct who from audit", String.class))
+                .containsExactlyInAnyOrder("ann", "bob");
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {SecurityFirst.class, TransactionFirst.class})
+    void aDenialLeavesTheLeaseOfAnEarlierCallAlone(Class<?> order) {
+        start(order);
+        batch(() -> {
+            till.pay("ann", 1);
+            assertDenied(() -> till.pay("bob", 1));
+            assertThat(isTaken(1)).isTrue();
+        });
+        assertThat(paid()).containsExactly(1, 0, 0);
+    }
+
+    @Test
+    void aCacheBeforeTheCheckAnswersNoStrangerAndKeepsTheOwnersLease() {
+        start(CacheFirst.class);
+        assertThat(till.read("ann", 1)).isEqualTo("secret");
+        batch(() -> {
+            assertDenied(() -> till.read("bob", 1));
+            assertThat(isTaken(1)).isFalse();
+            assertThat(till.read("ann", 1)).isEqualTo("secret");
+            assertThat(isTaken(1)).isTrue();
+        });
+    }
+
+    @Test
+    void theAnswerOfAHandlerKeepsNoLease() {
+        start(SecurityFirst.class);
+        batch(() -> {
+            assertThat(till.readLater("bob", 1)).isNotDone();
+            assertThat(isTaken(1)).isFalse();
+        });
+    }
+}
