@@ -113,7 +113,8 @@ public final class RedisLeases implements ProviderBuilder {
     /**
      * The servers are closed with the provider, or at once if it cannot be opened.
      *
-     * @param isOwnClient ours gives a TCP handshake only a part of the time for opening, so that is repeated. The application's has chosen its own limit
+     * @param isOwnClient if true, the opening tries again after a TCP handshake has timed out, because our client gives a handshake only a part of the
+     *     time for opening. The application's client has chosen its own limit, and gets one try
      */
     static RecordStore connect(
             Servers servers, ProviderSettings settings, ProviderContext context, boolean isOwnClient) {

@@ -1,0 +1,162 @@
+package io.leasehold.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaseException;
+import io.leasehold.redis.ScriptedSentinel.Master;
+import io.leasehold.tck.FaultProxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Where a client goes while its master is silent. A login to that master would hang for two minutes, which no test waits for. */
+@Tag("servers")
+@Tag("slow")
+class SilentMasterTest {
+
+    private static final Duration LONG = Duration.ofSeconds(40);
+    private static final long EPOCH = 5;
+
+    private RedisServer first;
+    private RedisServer second;
+    private FaultProxy toFirst;
+    private FaultProxy toSecond;
+    private ScriptedSentinel sentinel;
+    private Opened client;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        first = RedisServer.start(directory.resolve("first"), List.of());
+        second = RedisServer.start(directory.resolve("second"), List.of());
+        toFirst = FaultProxy.to(first.address());
+        toSecond = FaultProxy.to(second.address());
+        sentinel = new ScriptedSentinel();
+        sentinel.names(master(toFirst, EPOCH));
+        client = Opened.at(sentinel.uri());
+        client.acquire("before");
+        await().until(() -> sentinel.searches() >= 2); // a master without replicas makes the client ask again
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        toFirst.close();
+        toSecond.close();
+        client.close();
+        sentinel.close();
+        first.close();
+        second.close();
+    }
+
+    private static Master master(FaultProxy proxy, long epoch) {
+        return new Master(proxy.address().getPort(), epoch);
+    }
+
+    private void read(Duration timeout) throws InterruptedException {
+        client.provider().inspect("before", timeout);
+    }
+
+    /** Leaves the client with a silent connection, and with a second login that hangs at the same master. */
+    private void freeze() {
+        toFirst.cut();
+        long before = toFirst.connections();
+        client.idle(Duration.ofSeconds(2));
+        await().atMost(LONG).until(() -> {
+            assertThatThrownBy(() -> read(Duration.ofMillis(300))).isInstanceOf(LeaseException.class);
+            return toFirst.connections() > before;
+        });
+    }
+
+    private void failForSearches(int searches) {
+        int before = sentinel.searches();
+        await().atMost(LONG).until(() -> {
+            assertThatThrownBy(() -> read(Duration.ofMillis(300))).isInstanceOf(LeaseException.class);
+            return sentinel.searches() >= before + searches;
+        });
+    }
+
+    private void awaitSecondMaster() {
+        await().atMost(LONG)
+                .ignoreExceptionsMatching(Opened::isOfFailover)
+                .until(() -> client.provider()
+                        .inspect("before", Duration.ofMillis(500))
+                        .isEmpty());
+    }
+
+    @Test
+    void oneSearchThatNamesTheNextMasterLeadsThereAndNoLaterOneLeadsBack() throws Exception {
+        freeze();
+        sentinel.namesOnce(master(toSecond, EPOCH + 1), master(toFirst, EPOCH));
+        awaitSecondMaster();
+
+        toFirst.heal();
+        for (int i = 0; i < 2; i++) { // the second search shows that the first is over
+            int searches = sentinel.searches();
+            client.idle(Duration.ofSeconds(5));
+            assertThat(client.provider().inspect("before", LONG)).isEmpty();
+            await().until(() -> sentinel.searches() > searches);
+        }
+        assertThat(client.provider().inspect("before", LONG)).isEmpty();
+    }
+
+    @Test
+    void aRequestThatWaitsForAHangingLoginGoesToTheNextMaster() throws Exception {
+        toFirst.cut();
+        long before = toFirst.connections();
+        toFirst.reset();
+        await().atMost(LONG).until(() -> {
+            assertThatThrownBy(() -> read(Duration.ofMillis(300))).isInstanceOf(LeaseException.class);
+            return toFirst.connections() > before;
+        });
+        sentinel.namesOnce(master(toFirst, EPOCH), master(toSecond, EPOCH + 1));
+        assertThat(client.provider().inspect("before", LONG)).isEmpty();
+    }
+
+    @Test
+    void aSearchThatGetsNoAnswerEndsWithItsConnection() {
+        freeze();
+        sentinel.namesOnce(ScriptedSentinel.SILENCE, master(toSecond, EPOCH + 1));
+        awaitSecondMaster();
+        await().atMost(LONG).until(() -> sentinel.openConnections() == 0);
+    }
+
+    /** In the same epoch, another address is another name of the same master. */
+    @ParameterizedTest
+    @ValueSource(longs = {EPOCH - 1, EPOCH})
+    void aSlowMasterKeepsItsConnectionUnlessANewerEpochNamesAnother(long epoch) throws Exception {
+        freeze();
+        long connections = toFirst.connections();
+        sentinel.names(master(toSecond, epoch));
+        failForSearches(3);
+        sentinel.names(master(toFirst, EPOCH + 1));
+        failForSearches(3);
+        assertThat(toSecond.connections()).isZero();
+        assertThat(toFirst.connections()).isEqualTo(connections);
+
+        toFirst.heal();
+        assertThat(client.provider().inspect("before", LONG)).isPresent();
+    }
+
+    @Test
+    void sentinelsThatWereSetUpAnewStillLeadAwayFromAMasterWithoutReplicas() {
+        sentinel.names(master(toSecond, EPOCH));
+        client.idle(Duration.ofSeconds(5));
+        awaitSecondMaster();
+    }
+
+    @Test
+    void aReconnectionBelievesAnyEpoch() {
+        sentinel.names(master(toSecond, 0));
+        toFirst.refuseConnections();
+        toFirst.reset();
+        awaitSecondMaster();
+    }
+}
