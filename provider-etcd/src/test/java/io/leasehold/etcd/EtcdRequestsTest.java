@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.api.RangeRequest;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseId;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -17,9 +18,12 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -98,6 +102,27 @@ class EtcdRequestsTest {
             grant(other, "fresh", guard.token().generation());
             assertThat(log.sinceLast()).containsExactly("Range", "Txn");
         }
+    }
+
+    /** With any explicit order, etcd reads the whole rest of the range for each page. */
+    @Test
+    void aListAsksForNoOrderAndIsStillSortedAcrossPages() throws Exception {
+        List<String> keys = IntStream.range(0, 1_100)
+                .mapToObj(i -> Integer.toString(i * 7 % 1_100))
+                .toList();
+        for (String key : keys) {
+            grant(provider, key, 0);
+        }
+        List<String> listed = new ArrayList<>();
+        provider.admin()
+                .orElseThrow()
+                .scan(prefix, TIMEOUT, (page, unreadable) -> page.forEach(record -> listed.add(record.key())));
+        assertThat(listed)
+                .containsExactlyElementsOf(
+                        keys.stream().map(prefix::concat).sorted().toList());
+        assertThat(log.pages())
+                .hasSize(2)
+                .allSatisfy(page -> assertThat(page.getSortOrder()).isEqualTo(RangeRequest.SortOrder.NONE));
     }
 
     @Test
