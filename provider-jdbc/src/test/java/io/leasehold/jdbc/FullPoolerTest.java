@@ -48,6 +48,7 @@ class FullPoolerTest {
     @CsvSource(delimiter = '|', textBlock = """
             08P01 | FATAL: no more connections allowed (max_client_conn)
             08P01 | FATAL: client connections exceeded (max_db_client_connections)
+            08P01 | FATAL: client connections exceeded (max_user_client_connections)
             XX000 | FATAL: Max client connections reached
             XX000 | FATAL: max clients reached in session mode
             """)

@@ -101,6 +101,21 @@ class BusyServerTest {
         assertThat(call(LONG).await()).isEqualTo(9);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 30", "0, 15"})
+    void slowAnswersBesideAnotherCallOrOnlyAFewAloneAreNotTheTimeWithoutLoad(int others, int answers) throws Exception {
+        answerAfter(10);
+        hang(others);
+        for (int i = 0; i < answers; i++) {
+            answerAfter(40);
+        }
+        hang(8 - others);
+        RequestRunner<Integer>.Call<Integer> ninth = call(LONG);
+        assertThat(ninth.endsWithin(Duration.ofMillis(100))).isFalse();
+        answersCome.complete(null);
+        assertThat(ninth.await()).isBetween(1, 8);
+    }
+
     @Test
     void aHeartbeatLogsInAtOnce() throws Exception {
         answerAfter(10, 21);
