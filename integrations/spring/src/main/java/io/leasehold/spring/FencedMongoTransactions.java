@@ -177,8 +177,8 @@ public final class FencedMongoTransactions extends MongoTransactionManager {
         Transaction(ClientSession session, List<Fence> fences, List<Transaction> suspended) {
             this.session = session;
             this.suspended = suspended;
-            this.announced = new LinkedHashSet<>();
-            fences.forEach(this::add);
+            this.announced = new LinkedHashSet<>(fences);
+            LeaseScope.decided(fences).forEach(this::add);
         }
 
         private void add(Fence fence) {
@@ -209,7 +209,7 @@ public final class FencedMongoTransactions extends MongoTransactionManager {
         }
 
         private void admitNewLeases() {
-            for (Fence fence : LeaseScope.fences()) {
+            for (Fence fence : LeaseScope.decided(LeaseScope.fences())) {
                 if (!announced.contains(fence) && !ofInner.contains(fence)) {
                     if (hasSnapshot()) {
                         throw olderSnapshot(fence);
@@ -225,8 +225,6 @@ public final class FencedMongoTransactions extends MongoTransactionManager {
                 return;
             }
             admitNewLeases();
-            announced.removeIf(LeaseScope::isDenied);
-            ofInner.removeIf(LeaseScope::isDenied);
             for (Fence fence : announced) {
                 boolean isNeededOutside =
                         suspended.stream().anyMatch(outer -> outer.hasSnapshot() && outer.announced.contains(fence));

@@ -135,6 +135,14 @@ class DeferredChecksTest {
         @Scheduled(fixedDelay = 3_600_000)
         @Leased("job")
         public void job() {}
+
+        @Leased(value = "held", atLeastFor = "1h", ifTaken = Leased.IfTaken.THROW)
+        public void held() {}
+    }
+
+    static class Owners {
+        @Leased("held")
+        public void lookUp() {}
     }
 
     @BeforeEach
@@ -152,6 +160,7 @@ class DeferredChecksTest {
                 },
                 Application.class,
                 Masking.class,
+                Owners.class,
                 ManualScheduler.class,
                 Till.class);
         till = instance.bean(Till.class);
@@ -284,6 +293,25 @@ class DeferredChecksTest {
         assertDenied(() -> till.named(null));
         assertDenied(() -> till.named(tooLong));
         assertDenied(() -> till.limited("x".repeat(LeaseSpec.MAX_KEY_BYTES)));
+    }
+
+    @Test
+    void soDoesAKeyThatTheSpecsBeanRefuses() {
+        access.isOwner = false;
+        beforeKeyIsAskedFor = () -> {
+            throw new IllegalStateException("unknown tenant");
+        };
+        assertDenied(till::skippable);
+    }
+
+    @Test
+    void aLeasedGetterInTheCheckLeavesAStrangerNoMinimumHold() {
+        access.reads = instance.bean(Owners.class)::lookUp;
+        access.isOwner = false;
+        assertDenied(till::held);
+        access.isOwner = true;
+        SHOP.as(Caller.OPEN_IN_VIEW, till::held);
+        assertThatThrownBy(till::held).isInstanceOf(LeaseHeldByOtherException.class);
     }
 
     @Test

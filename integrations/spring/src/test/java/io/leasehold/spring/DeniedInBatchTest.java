@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterEach;
@@ -31,8 +32,10 @@ import org.springframework.security.authorization.method.HandleAuthorizationDeni
 import org.springframework.security.authorization.method.MethodAuthorizationDeniedHandler;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A batch makes many calls in one transaction, and catches the denials. */
@@ -52,7 +55,6 @@ class DeniedInBatchTest {
             }
             new JdbcTemplate(source).execute("""
                     create table bills (id int primary key, owner varchar(9), paid int);
-                    create table audit (who varchar(9));
                     insert into bills values (1, 'ann', 0), (2, 'bob', 0), (3, 'ann', 0)
                     """);
             return source;
@@ -88,18 +90,19 @@ class DeniedInBatchTest {
     @EnableCaching(order = 0)
     static class CacheFirst {}
 
+    @EnableCaching
+    static class CacheLast {}
+
     public static class Access {
+        final AtomicInteger runs = new AtomicInteger();
         private final JdbcTemplate sql;
-        boolean audits;
 
         Access(JdbcTemplate sql) {
             this.sql = sql;
         }
 
         public boolean owns(String user, int id) {
-            if (audits) {
-                sql.update("insert into audit values (?)", user);
-            }
+            runs.incrementAndGet();
             return user.equals(sql.queryForObject("select owner from bills where id = ?", String.class, id));
         }
     }
@@ -193,22 +196,42 @@ class DeniedInBatchTest {
         assertThat(paid()).containsExactly(1, 1, 1);
     }
 
-    /** The check's own write makes the denied lease one of the transaction's fences. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void alsoIfTheCheckHasWritten(boolean writesAgain) {
+    @Test
+    void aFurtherTransactionOfTheBatchIsNotFencedByTheDeniedLease() {
         start(SecurityFirst.class);
-        instance.bean(Access.class).audits = true;
+        TransactionTemplate inner = new TransactionTemplate(instance.bean(PlatformTransactionManager.class));
+        inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         batch(() -> {
             assertDenied(() -> till.pay("ann", 2));
             CompletableFuture.runAsync(() -> till.pay("bob", 2)).join();
-            if (writesAgain) {
-                till.pay("ann", 3);
-            }
+            inner.executeWithoutResult(status -> till.pay("ann", 3));
         });
-        assertThat(paid()).containsExactly(0, 1, writesAgain ? 1 : 0);
-        assertThat(sql.queryForList("select distinct who from audit", String.class))
-                .containsExactlyInAnyOrder("ann", "bob");
+        assertThat(paid()).containsExactly(0, 1, 1);
+    }
+
+    /** The method itself would be refused there, because it could miss what the last holder wrote. */
+    @ParameterizedTest
+    @ValueSource(classes = {SecurityFirst.class, TransactionFirst.class})
+    void aBatchThatReadsASnapshotCommitsAfterADenial(Class<?> order) {
+        start(order);
+        TransactionTemplate batch = new TransactionTemplate(instance.bean(PlatformTransactionManager.class));
+        batch.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
+        batch.executeWithoutResult(status -> {
+            sql.update("update bills set paid = 7 where id = 3");
+            assertDenied(() -> till.pay("ann", 2));
+        });
+        assertThat(paid()).containsExactly(0, 0, 7);
+    }
+
+    @Test
+    void theLastHolderIsShutOutBeforeTheCheckReads() {
+        start(SecurityFirst.class);
+        batch(() -> {
+            assertThat(paid()).containsExactly(0, 0, 0);
+            assertDenied(() -> till.pay("ann", 2));
+        });
+        assertThat(sql.queryForObject("select count(*) from leasehold_gate", Integer.class))
+                .isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -224,8 +247,22 @@ class DeniedInBatchTest {
     }
 
     @Test
-    void aCacheBeforeTheCheckAnswersNoStrangerAndKeepsTheOwnersLease() {
-        start(CacheFirst.class);
+    void aTransactionThatTheCallBeginsItselfGetsNoTrialBeforeIt() {
+        start(TransactionFirst.class);
+        Access access = instance.bean(Access.class);
+        TransactionSynchronizationManager.initSynchronization();
+        try {
+            till.pay("ann", 1);
+        } finally {
+            TransactionSynchronizationManager.clearSynchronization();
+        }
+        assertThat(access.runs).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {CacheFirst.class, CacheLast.class})
+    void aCacheAnswersNoStrangerAndKeepsTheOwnersLease(Class<?> order) {
+        start(order);
         assertThat(till.read("ann", 1)).isEqualTo("secret");
         batch(() -> {
             assertDenied(() -> till.read("bob", 1));

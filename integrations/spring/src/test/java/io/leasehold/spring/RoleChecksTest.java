@@ -8,6 +8,8 @@ import io.leasehold.LeaseClient;
 import jakarta.annotation.security.RolesAllowed;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterEach;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
 import org.springframework.aop.support.NameMatchMethodPointcut;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.context.annotation.Bean;
@@ -24,8 +27,10 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.access.annotation.Secured;
 import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.access.prepost.PreFilter;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.authorization.AuthorityAuthorizationManager;
+import org.springframework.security.authorization.AuthorizationDecision;
 import org.springframework.security.authorization.method.AuthorizationManagerBeforeMethodInterceptor;
 import org.springframework.security.config.annotation.method.configuration.EnableGlobalMethodSecurity;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
@@ -112,6 +117,11 @@ class RoleChecksTest {
 
         @Leased("k")
         public void ownInterceptor() {}
+
+        @PreFilter("@text.isEmpty()")
+        @PreAuthorize("hasRole('ADMIN')")
+        @Leased("k")
+        public void filtered(List<String> items) {}
 
         @PreAuthorize("hasRole('USER')")
         @Leased("k")
@@ -206,6 +216,26 @@ class RoleChecksTest {
         assertThat(asksForTheKey("secured")).isFalse();
         assertThat(asksForTheKey("roles")).isFalse();
         assertThat(asksForTheKey("roleAndBean")).isTrue();
+        instance.close();
+        start(OneInterceptor.class);
+        assertThat(asksForTheKey(() -> instance.bean(Methods.class).filtered(new ArrayList<>())))
+                .isTrue();
+    }
+
+    @Test
+    void anInterceptorThatAppliesToEveryMethodIsNoRoleCheck() throws Exception {
+        start(Everywhere.class);
+        assertThat(asksForTheKey("ownInterceptor")).isTrue();
+    }
+
+    @EnableMethodSecurity
+    static class Everywhere {
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor ownCheck() {
+            return new AuthorizationManagerBeforeMethodInterceptor(
+                    Pointcut.TRUE, (user, call) -> new AuthorizationDecision(!(call.getThis() instanceof Methods)));
+        }
     }
 
     @Test

@@ -2,15 +2,18 @@ package io.leasehold.spring.internal.call;
 
 import io.leasehold.spring.internal.base.TypeNames;
 import jakarta.annotation.security.RolesAllowed;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.security.access.annotation.Secured;
 import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.access.prepost.PreFilter;
 import org.springframework.security.core.annotation.AnnotationTemplateExpressionDefaults;
 import org.springframework.security.core.annotation.SecurityAnnotationScanners;
 import org.springframework.util.ClassUtils;
@@ -48,7 +51,7 @@ final class RoleChecks {
         boolean isRoleCheck() {
             try {
                 if (TypeNames.isA(check, GLOBAL_INTERCEPTOR)) {
-                    return hasHarmlessExpression();
+                    return find(PreFilter.class).isEmpty() && hasHarmlessExpression();
                 }
                 return !appliesTo(Runnable.class)
                         && (appliesTo(WithExpression.class) ? hasHarmlessExpression() : appliesTo(WithRoles.class));
@@ -66,11 +69,15 @@ final class RoleChecks {
         }
 
         private boolean hasHarmlessExpression() {
-            PreAuthorize annotation = SecurityAnnotationScanners.requireUnique(
-                            PreAuthorize.class, new AnnotationTemplateExpressionDefaults())
-                    .scan(method, target);
-            return annotation == null
-                    || HARMLESS_TOKEN.matcher(annotation.value()).replaceAll("").isEmpty();
+            return find(PreAuthorize.class).stream()
+                    .allMatch(it ->
+                            HARMLESS_TOKEN.matcher(it.value()).replaceAll("").isEmpty());
+        }
+
+        private <A extends Annotation> Optional<A> find(Class<A> type) {
+            return Optional.ofNullable(
+                    SecurityAnnotationScanners.requireUnique(type, new AnnotationTemplateExpressionDefaults())
+                            .scan(method, target));
         }
     }
 }

@@ -98,7 +98,11 @@ public final class ConnectionFence {
 
     /** Runs a statement of the application. */
     void execute(Statement statement, String sql, Step execution) throws SQLException {
-        List<Fence> fences = LeaseScope.fences();
+        List<Fence> all = LeaseScope.fences();
+        List<Fence> fences = LeaseScope.decided(all);
+        if (fences.size() < all.size() && !(transaction.hasStatements && hasSnapshot())) {
+            announce(all); // the method may work on what its security check reads
+        }
         boolean commitsItself = connection.getAutoCommit();
         if (fences.isEmpty() && transaction.fences.isEmpty()) {
             transaction.hasStatements = !commitsItself;
@@ -218,7 +222,6 @@ public final class ConnectionFence {
             gate().requireTransactionOfServer();
             transaction.isKnownToServer = true;
         }
-        transaction.fences.removeIf(LeaseScope::isDenied);
         transaction.fences.addAll(fences);
         transaction.hasWritten = true;
         obstacle(transaction.fences).ifPresent(this::refuse);
@@ -278,10 +281,13 @@ public final class ConnectionFence {
         return new IllegalStateException("the gate of the database failed: " + e, e);
     }
 
+    private boolean hasSnapshot() throws SQLException {
+        return connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED && !gate().hasOneWriter();
+    }
+
     /** The lease was acquired in a transaction that is under way. */
     private void announceBeside(Fence fence) throws SQLException {
-        boolean hasSnapshot =
-                connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED && !gate().hasOneWriter();
+        boolean hasSnapshot = hasSnapshot();
         if (source.isPresent() && !gate().hasOneWriter()) {
             Optional<Connection> second =
                     SecondConnection.of(source.get(), hasSnapshot ? timeout : WAIT_FOR_CONNECTION);
@@ -317,7 +323,6 @@ public final class ConnectionFence {
     }
 
     private boolean needsConfirmation() {
-        transaction.fences.removeIf(LeaseScope::isDenied);
         return transaction.hasWritten && !transaction.fences.isEmpty();
     }
 
