@@ -24,8 +24,8 @@ class FrozenMasterTest {
     /** Leaves a busy machine time for the failover, and is still shorter than a login that hangs. */
     private static final Duration TTL = Duration.ofSeconds(30);
 
-    /** Short, so that the client logs in again before the failover. */
-    private static final Duration HEARTBEAT = Duration.ofSeconds(1);
+    /** The heartbeats of such a lease time out soon, so that the client logs in again before the failover. */
+    private static final Duration SHORT_TTL = Duration.ofSeconds(3);
 
     private static final Duration LOGIN = Duration.ofSeconds(60);
 
@@ -39,8 +39,9 @@ class FrozenMasterTest {
         try (SentinelServers servers = SentinelServers.start(directory, Duration.ofSeconds(5));
                 LeaseClient holder = open(servers, hasUri, lettuce)) {
             servers.awaitReplication();
-            Lease lease = holder.acquire(LeaseSpec.of("orders").ttl(TTL).heartbeatPeriod(HEARTBEAT));
+            Lease lease = holder.acquire(LeaseSpec.of("orders").ttl(TTL));
             RedisServer old = servers.master();
+            Lease unused = holder.acquire(LeaseSpec.of("short").ttl(SHORT_TTL));
             old.process().pause();
             try {
                 await().during(TTL).atMost(TTL.multipliedBy(2)).until(lease::isHeld);

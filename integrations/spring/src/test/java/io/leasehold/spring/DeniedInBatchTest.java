@@ -217,6 +217,7 @@ class DeniedInBatchTest {
         TransactionTemplate batch = new TransactionTemplate(instance.bean(PlatformTransactionManager.class));
         batch.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
         batch.executeWithoutResult(status -> {
+            sql.queryForList("select * from leasehold_gate"); // H2 takes a snapshot of each table at its first read
             sql.update("update bills set paid = 7 where id = 3");
             assertDenied(() -> till.pay("ann", 2));
         });
