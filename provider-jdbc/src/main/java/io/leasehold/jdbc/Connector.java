@@ -80,6 +80,7 @@ final class Connector implements ConnectionDriver<SqlConnection> {
             autoCommit.turnOn(jdbc);
             return connection;
         } catch (SQLException | RuntimeException | Error e) {
+            discardIfDead(jdbc);
             close(jdbc, () -> autoCommit.restore(jdbc));
             throw e;
         }
@@ -152,11 +153,26 @@ final class Connector implements ConnectionDriver<SqlConnection> {
             if (!isPool) {
                 jdbc.close(); // so that restoring sends nothing
             }
-            settings.run();
+            // Tomcat's wrapper stays open around a dead connection, so only a failure of restoring shows that
+            boolean mayBeDead = true;
+            try {
+                settings.run();
+                mayBeDead = jdbc.isClosed();
+            } finally {
+                if (mayBeDead) {
+                    discardIfDead(jdbc);
+                }
+            }
         } catch (SQLException e) {
             LOG.debug("a connection did not close cleanly", e);
         } finally {
             slots.release();
+        }
+    }
+
+    private void discardIfDead(Connection jdbc) {
+        if (isPool) {
+            BorrowedConnections.discardIfDead(jdbc);
         }
     }
 

@@ -124,7 +124,8 @@ final class Notifications {
     /** True if nobody watches any more, and false if it gives way. */
     private boolean listen(Connection connection) throws SQLException {
         PGConnection ofDriver = connection.unwrap(PGConnection.class);
-        boolean isBorrowed = connector.isPool() && !connection.equals(ofDriver); // not every data source is a pool
+        // not every data source is a pool; the equals of Tomcat's wrapper throws if it is given the driver's connection
+        boolean isBorrowed = connector.isPool() && !ofDriver.equals(connection);
         if (isBorrowed && givesWay()) {
             return false;
         }
