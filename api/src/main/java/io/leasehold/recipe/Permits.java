@@ -135,7 +135,8 @@ public final class Permits {
 
     /**
      * Does the same as {@link #acquire(Duration)} without a waiting thread. The requests of all such calls share 16 threads of the client. If the future
-     * ends earlier, for example by {@code cancel}, the caller leaves the queue, and a permit that comes too late is released.
+     * ends earlier, for example by {@code cancel}, the caller leaves the queue, and a permit that comes too late is released. If you close the permit in a later
+     * stage, return a copy of that stage, as {@link LeaseClient#acquireAsync(LeaseSpec, Duration)} explains.
      */
     public CompletableFuture<Lease> acquireAsync(Duration timeout) {
         Deadline wait = Deadline.ofWait(timeout, client.clock());
