@@ -26,6 +26,7 @@ step_consumers() {
   consumer examples/quarkus || status=$?
   consumer examples/micronaut || status=$?
   consumer tests/consumers/scheduled-jobs || status=$?
+  consumer tests/consumers/quarkus-shop || status=$?
   return "$status"
 }
 

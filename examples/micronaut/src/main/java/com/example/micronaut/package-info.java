@@ -1,4 +1,4 @@
-/** A Micronaut application whose job runs once, however many instances there are. */
+/** A shop on Micronaut with a lock for each order and a scheduled job, however many instances there are. */
 @NullMarked
 package com.example.micronaut;
 

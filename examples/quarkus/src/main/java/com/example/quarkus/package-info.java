@@ -1,4 +1,4 @@
-/** A Quarkus application whose job runs once, however many instances there are. */
+/** A shop on Quarkus with a lock for each order, a leader and a scheduled job, however many instances there are. */
 @NullMarked
 package com.example.quarkus;
 

@@ -1,28 +1,47 @@
 package com.example.scheduled;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.LeaseClient;
+import io.leasehold.servers.PostgresLauncher;
+import io.leasehold.servers.RunningServer;
+import io.leasehold.tck.ServerProcess;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two instances of an example share a Redis server. The one that has just begun a run is killed, and later replaced. Then the same happens with SIGTERM. */
+/** Two instances of an example share a new PostgreSQL database, which they migrate at their start. */
 class TwoInstancesTest {
 
     private static final long PERIOD_SECONDS = 5;
     private static final String REPORT = "report of ";
+    private static final String PAY = "/orders/1/payments?cents=1";
+    private static final String QUARKUS = "-jar quarkus/target/quarkus-app/quarkus-run.jar";
+    private static final String MICRONAUT =
+            "-cp micronaut/target/shop.jar:micronaut/target/lib/* com.example.micronaut.Application";
 
     private final List<Process> processes = new ArrayList<>();
     private final BlockingQueue<Line> lines = new LinkedBlockingQueue<>();
@@ -34,61 +53,105 @@ class TwoInstancesTest {
     @TempDir
     private Path directory;
 
+    private RunningServer database;
+
+    @BeforeEach
+    void startTheDatabase() {
+        database = new PostgresLauncher(directory).start();
+    }
+
     @AfterEach
     void stop() throws InterruptedException {
         for (Process process : processes) {
             process.destroyForcibly().waitFor();
         }
+        database.close();
     }
 
+    /** The instance that has just begun a run is killed, and later replaced. Then the same happens with SIGTERM. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "-jar quarkus/target/quarkus-app/quarkus-run.jar",
-                "-cp micronaut/target/report.jar:micronaut/target/lib/* com.example.micronaut.Application"
-            })
+    @ValueSource(strings = {QUARKUS, MICRONAUT})
     void eachScheduledRunIsDoneOnceAlsoAcrossAKillAndADeployment(String application) throws Exception {
-        int port = startRedis();
-        start(application, port);
-        start(application, port);
+        start(application);
+        start(application);
 
         awaitRuns(5).destroyForcibly();
         awaitRuns(2);
-        start(application, port);
+        start(application);
         Process deployed = awaitRuns(3);
         deployed.toHandle().destroy(); // SIGTERM; Process.destroy would close its output
         assertThat(await("done, and"))
                 .as("the run during the shutdown, in%n%s", String.join("\n", output))
                 .isEqualTo(new Line(deployed, "done, and the lease is SAFE"));
         deployed.waitFor();
-        start(application, port);
+        start(application);
         awaitRuns(1);
 
         long first = runs.get(0);
         assertThat(runs)
                 .as("the runs in%n%s", String.join("\n", output))
                 .isEqualTo(LongStream.range(first, first + 11).boxed().toList());
-        assertThat(processes).filteredOn(Process::isAlive).as("Redis and two instances").hasSize(3);
+        assertThat(processes).filteredOn(Process::isAlive).as("the instances").hasSize(2);
     }
 
-    private int startRedis() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
+    /** One instance has a holder whose customer has hung up, and the other one a waiter. {@code ShopDrillTest} does this and more for Quarkus. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void micronautBooksBothPaymentsIfEitherInstanceGetsSigterm(int deployed) throws Exception {
+        int first = start(MICRONAUT);
+        Line unused = await("Startup completed");
+        int second = start(MICRONAUT);
+        unused = await("Startup completed");
+
+        try (Connection console = DriverManager.getConnection(database.uri());
+                Statement sql = console.createStatement();
+                LeaseClient leases = LeaseClient.open(database.uri())) {
+            console.setAutoCommit(false);
+            sql.execute("select * from orders where id = 1 for update"); // makes the holder's work slow
+            try (Socket customer = new Socket("127.0.0.1", first)) {
+                customer.getOutputStream()
+                        .write(("POST " + PAY + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n\r\n").getBytes(US_ASCII));
+                unused = await("charging");
+            }
+            CompletableFuture<Integer> waiter = pay(second);
+            Awaitility.await().until(() -> leases.inspect("order/1").orElseThrow().queue().size() == 1);
+
+            processes.get(deployed).toHandle().destroy();
+            assertThat(processes.get(deployed).waitFor(4, TimeUnit.SECONDS)).as("an early exit").isFalse();
+            console.commit();
+
+            assertThat(waiter.get()).isEqualTo(200);
+            ResultSet order = sql.executeQuery("select paid from orders where id = 1");
+            order.next();
+            assertThat(order.getLong(1)).as("the order's sum").isEqualTo(2);
         }
-        run(List.of("redis-server", "--bind", "127.0.0.1", "--port", "" + port, "--dir", directory.toString()));
-        Line unused = await("Ready to accept");
-        return port;
     }
 
-    private void start(String application, int port) throws IOException {
+    private static CompletableFuture<Integer> pay(int port) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + PAY))
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build();
+        return HttpClient.newHttpClient()
+                .sendAsync(request, HttpResponse.BodyHandlers.discarding())
+                .thenApply(HttpResponse::statusCode);
+    }
+
+    /** Returns the port of the instance. */
+    private int start(String application) throws IOException {
+        int port = ServerProcess.freePort();
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
-                "-Dleasehold.uri=redis://127.0.0.1:" + port));
+                "-Dquarkus.datasource.jdbc.url=" + database.uri(),
+                "-Dquarkus.http.host=127.0.0.1",
+                "-Dquarkus.http.port=" + port,
+                "-Ddatasources.default.url=" + database.uri(),
+                "-Dmicronaut.server.host=127.0.0.1",
+                "-Dmicronaut.server.port=" + port));
         command.addAll(List.of(application.split(" ")));
         run(command);
+        return port;
     }
 
     private void run(List<String> command) throws IOException {

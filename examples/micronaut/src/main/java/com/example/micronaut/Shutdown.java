@@ -1,0 +1,27 @@
+package com.example.micronaut;
+
+import io.leasehold.LeaseClient;
+import io.micronaut.context.event.ShutdownEvent;
+import io.micronaut.runtime.event.annotation.EventListener;
+import jakarta.inject.Singleton;
+import java.time.Duration;
+
+/** Delays the shutdown until the work under all leases has ended. */
+@Singleton
+class Shutdown {
+
+    private final LeaseClient leases;
+
+    Shutdown(LeaseClient leases) {
+        this.leases = leases;
+    }
+
+    @EventListener
+    void awaitHolders(ShutdownEvent shutdown) throws InterruptedException {
+        Duration maxWait = Duration.ofSeconds(10);
+        long start = leases.clock().nanoTime();
+        while (!leases.held().isEmpty() && leases.clock().nanoTime() - start < maxWait.toNanos()) {
+            Thread.sleep(100);
+        }
+    }
+}

@@ -1,0 +1,2 @@
+CREATE TABLE orders (id BIGINT PRIMARY KEY, paid BIGINT NOT NULL DEFAULT 0);
+INSERT INTO orders (id) SELECT generate_series(1, 100);
