@@ -8,6 +8,7 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -24,17 +25,23 @@ final class ScriptedSentinel implements AutoCloseable {
     /** The sentinel accepts the connection, and answers nothing. */
     static final Master SILENCE = new Master(0, 0);
 
+    /** The sentinel ends the connection at once. */
+    static final Master HANG_UP = new Master(0, -1);
+
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final AtomicInteger searches = new AtomicInteger();
     private final AtomicInteger open = new AtomicInteger();
     private volatile Supplier<Master> script = () -> SILENCE;
+    private volatile Duration delay = Duration.ZERO;
 
     ScriptedSentinel() throws IOException {
         new Thread(this::accept, "scripted-sentinel").start();
     }
 
-    String uri() {
-        return "redis-sentinel://127.0.0.1:" + listener.getLocalPort() + "/main?namespace=tck&connect-timeout=2m";
+    static String uriOf(ScriptedSentinel... sentinels) {
+        return Stream.of(sentinels)
+                .map(sentinel -> "127.0.0.1:" + sentinel.listener.getLocalPort())
+                .collect(Collectors.joining(",", "redis-sentinel://", "/main?namespace=tck&connect-timeout=2m"));
     }
 
     void names(Master master) {
@@ -45,6 +52,10 @@ final class ScriptedSentinel implements AutoCloseable {
     void namesOnce(Master first, Master later) {
         AtomicInteger asked = new AtomicInteger();
         script = () -> asked.getAndIncrement() == 0 ? first : later;
+    }
+
+    void answersAfter(Duration time) {
+        delay = time;
     }
 
     /** How many have got their answer assigned. */
@@ -72,8 +83,9 @@ final class ScriptedSentinel implements AutoCloseable {
 
     private void serve(Socket client, Master master) {
         try (client) {
+            Thread.sleep(delay.toMillis());
             BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8));
-            for (String count = in.readLine(); count != null; count = in.readLine()) {
+            for (String count = in.readLine(); count != null && !master.equals(HANG_UP); count = in.readLine()) {
                 List<String> words = new ArrayList<>();
                 for (int i = Integer.parseInt(count.substring(1)); i > 0; i--) {
                     in.readLine();
@@ -84,7 +96,7 @@ final class ScriptedSentinel implements AutoCloseable {
                     client.getOutputStream().write(answer(command, master).getBytes(UTF_8));
                 }
             }
-        } catch (IOException hungUp) {
+        } catch (IOException | InterruptedException hungUp) {
             // the search is over
         } finally {
             open.decrementAndGet();

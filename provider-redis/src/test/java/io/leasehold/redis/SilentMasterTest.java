@@ -31,6 +31,7 @@ class SilentMasterTest {
     private FaultProxy toFirst;
     private FaultProxy toSecond;
     private ScriptedSentinel sentinel;
+    private ScriptedSentinel other;
     private Opened client;
 
     @BeforeEach
@@ -41,7 +42,9 @@ class SilentMasterTest {
         toSecond = FaultProxy.to(second.address());
         sentinel = new ScriptedSentinel();
         sentinel.names(master(toFirst, EPOCH));
-        client = Opened.at(sentinel.uri());
+        other = new ScriptedSentinel();
+        other.names(ScriptedSentinel.HANG_UP);
+        client = Opened.at(ScriptedSentinel.uriOf(sentinel, other));
         client.acquire("before");
         await().until(() -> sentinel.searches() >= 2); // a master without replicas makes the client ask again
     }
@@ -52,6 +55,7 @@ class SilentMasterTest {
         toSecond.close();
         client.close();
         sentinel.close();
+        other.close();
         first.close();
         second.close();
     }
@@ -94,7 +98,7 @@ class SilentMasterTest {
     @Test
     void oneSearchThatNamesTheNextMasterLeadsThereAndNoLaterOneLeadsBack() throws Exception {
         freeze();
-        sentinel.namesOnce(master(toSecond, EPOCH + 1), master(toFirst, EPOCH));
+        other.namesOnce(master(toSecond, EPOCH + 1), ScriptedSentinel.HANG_UP);
         awaitSecondMaster();
 
         toFirst.heal();
@@ -128,15 +132,17 @@ class SilentMasterTest {
         await().atMost(LONG).until(() -> sentinel.openConnections() == 0);
     }
 
-    /** In the same epoch, another address is another name of the same master. */
+    /** In the same epoch, another sentinel's address is another name of the same master. */
     @ParameterizedTest
     @ValueSource(longs = {EPOCH - 1, EPOCH})
     void aSlowMasterKeepsItsConnectionUnlessANewerEpochNamesAnother(long epoch) throws Exception {
         freeze();
+        client.idle(Address.UNTIL_SENTINELS_AGREE);
         long connections = toFirst.connections();
-        sentinel.names(master(toSecond, epoch));
+        sentinel.names(ScriptedSentinel.HANG_UP);
+        other.names(master(toSecond, epoch));
         failForSearches(3);
-        sentinel.names(master(toFirst, EPOCH + 1));
+        other.names(master(toFirst, EPOCH + 1));
         failForSearches(3);
         assertThat(toSecond.connections()).isZero();
         assertThat(toFirst.connections()).isEqualTo(connections);
@@ -145,9 +151,25 @@ class SilentMasterTest {
         assertThat(client.provider().inspect("before", LONG)).isPresent();
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, EPOCH})
+    void sentinelsThatWereSetUpAnewLeadAwayFromAMasterWithoutReplicas(long epoch) {
+        sentinel.names(master(toSecond, epoch));
+        client.idle(Duration.ofSeconds(5));
+        awaitSecondMaster();
+    }
+
     @Test
-    void sentinelsThatWereSetUpAnewStillLeadAwayFromAMasterWithoutReplicas() {
-        sentinel.names(master(toSecond, EPOCH));
+    void andFromOneThatIsFrozen() {
+        freeze();
+        sentinel.names(master(toSecond, 1));
+        awaitSecondMaster();
+    }
+
+    @Test
+    void aSlowSentinelLeadsAwayFromAMasterWithoutReplicas() {
+        sentinel.answersAfter(Duration.ofSeconds(4));
+        sentinel.names(master(toSecond, EPOCH + 1));
         client.idle(Duration.ofSeconds(5));
         awaitSecondMaster();
     }
