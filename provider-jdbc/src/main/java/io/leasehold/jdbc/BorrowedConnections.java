@@ -32,15 +32,10 @@ final class BorrowedConnections {
 
     private BorrowedConnections() {}
 
-    /** Aborts the driver's connection. After an abort of its own wrapper, Agroal before 3.2 leaves the socket open and never takes the connection back. */
-    static void abort(Connection borrowed) throws SQLException {
-        ofDriver(borrowed).abort(Runnable::run);
-    }
-
-    /** Tells the pool if the driver has closed this connection. Call it before the connection goes back. */
-    static void discardIfDead(Connection borrowed) {
+    /** Tells the pool if we have aborted this connection, or the driver has closed it. Call it before the connection goes back. */
+    static void discardIfDead(Connection borrowed, boolean isAborted) {
         try {
-            if (ofDriver(borrowed).isClosed()) {
+            if (isAborted || ofDriver(borrowed).isClosed()) { // a driver that fails over stays open after an abort
                 showError(borrowed);
                 discard(borrowed);
             }
@@ -72,8 +67,11 @@ final class BorrowedConnections {
         }
     }
 
-    /** Returns the innermost connection that the wrappers give away, which may be the borrowed one. */
-    private static Connection ofDriver(Connection borrowed) {
+    /**
+     * Returns the connection to abort: the innermost that the wrappers give away, which may be the borrowed one. After an abort of its own wrapper, Agroal
+     * before 3.2 leaves the socket open and never takes the connection back.
+     */
+    static Connection ofDriver(Connection borrowed) {
         for (Class<?> type : DRIVER_TYPES) {
             if (unwrap(borrowed, type).orElse(null) instanceof Connection connection) {
                 return connection;

@@ -80,8 +80,8 @@ final class Connector implements ConnectionDriver<SqlConnection> {
             autoCommit.turnOn(jdbc);
             return connection;
         } catch (SQLException | RuntimeException | Error e) {
-            discardIfDead(jdbc);
-            close(jdbc, () -> autoCommit.restore(jdbc));
+            discardIfDead(jdbc, false);
+            close(jdbc, () -> autoCommit.restore(jdbc), false);
             throw e;
         }
     }
@@ -140,14 +140,14 @@ final class Connector implements ConnectionDriver<SqlConnection> {
 
     @Override
     public void close(SqlConnection connection) {
-        close(connection.jdbc(), connection::restore);
+        close(connection.jdbc(), connection::restore, connection.isAborted());
     }
 
     private interface Restoring {
         void run() throws SQLException;
     }
 
-    private void close(Connection jdbc, Restoring settings) {
+    private void close(Connection jdbc, Restoring settings, boolean isAborted) {
         openConnections.decrementAndGet(); // first, or a pool of one would seem to give two
         try (jdbc) {
             if (!isPool) {
@@ -160,7 +160,7 @@ final class Connector implements ConnectionDriver<SqlConnection> {
                 mayBeDead = jdbc.isClosed();
             } finally {
                 if (mayBeDead) {
-                    discardIfDead(jdbc);
+                    discardIfDead(jdbc, isAborted);
                 }
             }
         } catch (SQLException e) {
@@ -170,9 +170,9 @@ final class Connector implements ConnectionDriver<SqlConnection> {
         }
     }
 
-    private void discardIfDead(Connection jdbc) {
+    private void discardIfDead(Connection jdbc, boolean isAborted) {
         if (isPool) {
-            BorrowedConnections.discardIfDead(jdbc);
+            BorrowedConnections.discardIfDead(jdbc, isAborted);
         }
     }
 

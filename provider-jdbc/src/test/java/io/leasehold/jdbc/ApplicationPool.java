@@ -12,6 +12,7 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.apache.commons.dbcp2.BasicDataSource;
 
@@ -22,7 +23,7 @@ record ApplicationPool(DataSource source, Runnable closing) implements AutoClose
 
     /** How a proxy around a pool's connection answers {@code unwrap}. */
     enum Unwrapping {
-        /** Returns itself if it has the type, and else passes the question on, as Spring's proxies do. */
+        /** Returns itself if it has the type, and else passes the question on, as Spring's proxies do. Like them, it knows only of its own close. */
         ITSELF,
         /** Returns the pool's wrapper for a {@link Connection}, and knows no other type. */
         ONE_LAYER,
@@ -88,9 +89,14 @@ record ApplicationPool(DataSource source, Runnable closing) implements AutoClose
     }
 
     private static Connection wrap(Connection pooled, Unwrapping unwrapping, Runnable onAbort) {
+        AtomicBoolean isClosed = new AtomicBoolean();
         return proxy(Connection.class, (self, method, arguments) -> {
             if (method.getName().equals("abort")) {
                 onAbort.run();
+            } else if (method.getName().equals("close")) {
+                isClosed.set(true);
+            } else if (method.getName().equals("isClosed") && unwrapping == Unwrapping.ITSELF) {
+                return isClosed.get();
             } else if (method.getName().equals("isWrapperFor") && unwrapping != Unwrapping.ITSELF) {
                 return false;
             } else if (method.getName().equals("unwrap")) {

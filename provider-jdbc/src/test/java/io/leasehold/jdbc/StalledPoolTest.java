@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StalledPoolTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration UNTIL_NETWORK_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration LONG = Duration.ofSeconds(30);
 
     @TempDir
@@ -82,6 +83,52 @@ class StalledPoolTest {
                     url -> ApplicationPool.open("hikari", url).behindProxy(unwrapping, aborts::incrementAndGet));
         }
         assertThat(aborts).hasValue(3);
+    }
+
+    /** The cancel waits for the server too, until the driver's network timeout has closed the connection. */
+    @Test
+    void aFrozenPostgresCostsNoConnection() throws Exception {
+        try (SqlServer server = SqlServer.postgres(directory);
+                FaultProxy proxy = ServerFixture.proxyTo(server.port());
+                ApplicationPool pool = ApplicationPool.open("agroal-of-quarkus", urlThrough(proxy, server))
+                        .behindProxy(Unwrapping.ITSELF, () -> {});
+                JdbcRecordStore store = JdbcLeases.using(pool.source()).connect(ProviderContext.system())) {
+            requireWhole(pool);
+            proxy.cut();
+            assertThatThrownBy(() -> store.read("orders", TIMEOUT)).isInstanceOf(TimeoutException.class);
+            Thread.sleep(UNTIL_NETWORK_TIMEOUT.toMillis());
+            proxy.heal();
+            requireWhole(pool);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void norDoesAConnectionThatDiesJustBeforeItsAbort() throws Exception {
+        try (SqlServer server = SqlServer.postgres(directory);
+                ApplicationPool pool = ApplicationPool.open("agroal", server.url())) {
+            try (Connection borrowed = pool.source().getConnection()) {
+                SqlConnection connection = new SqlConnection(borrowed, true, new AutoCommit(), () -> {});
+                borrowed.unwrap(Connection.class).close();
+                connection.abort();
+                BorrowedConnections.discardIfDead(borrowed, connection.isAborted());
+            }
+            requireWhole(pool);
+        }
+    }
+
+    /** This driver stays open after an abort, and fails the next statement when it has reconnected. */
+    @ParameterizedTest
+    @Tag("slow")
+    @ValueSource(strings = {"agroal-of-quarkus", "tomcat"})
+    void aConnectionThatFailsOverIsNotLentAgain(String product) throws Exception {
+        try (SqlServer server = SqlServer.innoDb("mariadb", directory);
+                FaultProxy proxy = ServerFixture.proxyTo(server.port());
+                ApplicationPool pool = ApplicationPool.open(
+                        product, urlThrough(proxy, server).replace("jdbc:mariadb:", "jdbc:mariadb:sequential:"));
+                JdbcRecordStore store = JdbcLeases.using(pool.source()).connect(ProviderContext.system())) {
+            stallBehindALock(server, store, pool);
+        }
     }
 
     /** On MySQL, the provider sends a commit on each connection that it has borrowed, and gives that ten seconds. */
