@@ -18,7 +18,7 @@ class Shutdown {
 
     @EventListener
     void awaitHolders(ShutdownEvent shutdown) throws InterruptedException {
-        Duration maxWait = Duration.ofSeconds(10);
+        Duration maxWait = Duration.ofSeconds(15); // a request's wait for its key, and its work
         long start = leases.clock().nanoTime();
         while (!leases.held().isEmpty() && leases.clock().nanoTime() - start < maxWait.toNanos()) {
             Thread.sleep(100);

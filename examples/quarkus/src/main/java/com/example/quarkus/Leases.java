@@ -28,7 +28,7 @@ class Leases {
     // runs after the observers that close elections, and before Quarkus closes the client and the pool
     void awaitHolders(@Observes @Priority(Integer.MAX_VALUE) ShutdownEvent shutdown, LeaseClient leases)
             throws InterruptedException {
-        Duration maxWait = Duration.ofSeconds(10);
+        Duration maxWait = Duration.ofSeconds(15); // a request's wait for its key, and its work
         long start = leases.clock().nanoTime();
         while (!leases.held().isEmpty() && leases.clock().nanoTime() - start < maxWait.toNanos()) {
             Thread.sleep(100);

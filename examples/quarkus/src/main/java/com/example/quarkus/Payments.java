@@ -3,6 +3,7 @@ package com.example.quarkus;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.smallrye.common.annotation.Blocking;
 import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
 import jakarta.ws.rs.POST;
@@ -37,6 +38,7 @@ public class Payments {
 
     @POST
     @Path("async-payments")
+    @Blocking // if the lease is there at once, this thread runs the block
     public CompletionStage<Void> payAsync(long orderId, @RestQuery long cents) {
         LeaseSpec order = LeaseSpec.of("order/" + orderId).shortLived();
         Duration maxWait = Duration.ofSeconds(10);
