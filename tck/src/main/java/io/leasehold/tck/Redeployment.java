@@ -45,6 +45,8 @@ public final class Redeployment {
 
     /** Prints how many ended applications stay in memory. The argument is the URI of the provider. */
     public static void main(String[] arguments) throws ReflectiveOperationException, IOException {
+        // The manual gives a server this option. Without it, Netty leaves a listener with the JDK's Flight Recorder.
+        System.setProperty("io.netty.jfr.enabled", "false");
         // As in Tomcat, DriverManager has searched for drivers before any application is there.
         Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
         var unused = DriverManager.getDrivers();
