@@ -91,7 +91,16 @@ class EtcdConnectionTest {
     @Test
     @Tag("slow")
     void r12_1_anApplicationServerCanUnloadTheClasses() throws Exception {
-        Redeployment.requireUnloaded(node.uri());
+        Redeployment.requireUnloaded(node.uri(), Map.of("io.netty.jfr.enabled", "false"));
+    }
+
+    /** When this fails, Netty removes its listener from the Flight Recorder, and the manual can drop the option. */
+    @Test
+    @Tag("slow")
+    void withoutTheOptionNettyKeepsEachEndedApplication() {
+        assertThatThrownBy(() -> Redeployment.requireUnloaded(node.uri()))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("still in memory");
     }
 
     /** As load balancers do, without a word to either side. */

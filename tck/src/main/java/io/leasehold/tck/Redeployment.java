@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -36,17 +37,25 @@ public final class Redeployment {
 
     /** Fails if ended applications that used this provider stay in memory. Blocks for seconds; uses another JVM. */
     public static void requireUnloaded(String uri) {
-        try (OtherProcess server = OtherProcess.start(Redeployment.class, uri)) {
+        requireUnloaded(uri, Map.of());
+    }
+
+    /** The same in a server with these system properties, for a driver that can be unloaded only with an option. */
+    public static void requireUnloaded(String uri, Map<String, String> serverProperties) {
+        List<String> arguments = new ArrayList<>(List.of(uri));
+        serverProperties.forEach((name, value) -> arguments.addAll(List.of(name, value)));
+        try (OtherProcess server = OtherProcess.start(Redeployment.class, arguments.toArray(String[]::new))) {
             assertThat(Integer.parseInt(server.answer()))
                     .as("class loaders of %s ended applications that are still in memory", DEPLOYMENTS)
                     .isLessThanOrEqualTo(KEPT_BY_THE_JDK);
         }
     }
 
-    /** Prints how many ended applications stay in memory. The argument is the URI of the provider. */
+    /** Prints how many ended applications stay in memory. Takes the provider's URI, then names and values of system properties. */
     public static void main(String[] arguments) throws ReflectiveOperationException, IOException {
-        // The manual gives a server this option. Without it, Netty leaves a listener with the JDK's Flight Recorder.
-        System.setProperty("io.netty.jfr.enabled", "false");
+        for (int i = 1; i + 1 < arguments.length; i += 2) {
+            System.setProperty(arguments[i], arguments[i + 1]);
+        }
         // As in Tomcat, DriverManager has searched for drivers before any application is there.
         Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
         var unused = DriverManager.getDrivers();

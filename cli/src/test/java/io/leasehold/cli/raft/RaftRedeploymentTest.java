@@ -4,6 +4,7 @@ import io.leasehold.cli.RunningCommand;
 import io.leasehold.tck.Redeployment;
 import io.leasehold.tck.ServerProcess;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,7 +18,9 @@ class RaftRedeploymentTest {
         RunningCommand member = RunningCommand.start(
                 directory, "raft", "start", "--id", "n1", "--peers", "n1=" + address, "--directory", directory + "/n1");
         try (member) {
-            Redeployment.requireUnloaded("raft://" + address + "?connect-timeout=1m");
+            // The command's class path has etcd's Netty, so the server needs the manual's option.
+            Redeployment.requireUnloaded(
+                    "raft://" + address + "?connect-timeout=1m", Map.of("io.netty.jfr.enabled", "false"));
         }
     }
 }
