@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -42,6 +43,9 @@ final class Benchmarks implements Callable<Integer> {
     private static final Path README = Path.of("README.md");
 
     private static final int SECONDS_OF_FREE_KEYS = 150;
+
+    /** Between two suites, so that the disk has written what the former one left, and the load has fallen. */
+    private static final int SECONDS_OF_REST = 60;
 
     private static final String IN_THIS_JVM = "--in-this-jvm";
 
@@ -152,7 +156,7 @@ final class Benchmarks implements Callable<Integer> {
         System.out.printf(
                 "%s: about %d minutes on an idle machine of two processors%n",
                 suites.stream().map(Suite::name).collect(Collectors.joining(", ")),
-                (seconds * (isLong ? 3 : 1) / (quick ? 4 : 1) + 59) / 60);
+                (seconds * (isLong ? 3 : 1) / (quick ? 4 : 1) + (suites.size() - 1) * secondsOfRest() + 59) / 60);
         if (replacesAll()) {
             for (Suite suite : Suites.ALL) { // the page shows one run
                 Files.deleteIfExists(results.resolve(suite.name() + ".json"));
@@ -161,6 +165,9 @@ final class Benchmarks implements Callable<Integer> {
         List<String> failed = new ArrayList<>();
         for (List<String> ofStore :
                 Suites.byStore(suites.stream().map(Suite::name).toList())) {
+            if (!ofStore.contains(suites.get(0).name())) {
+                TimeUnit.SECONDS.sleep(secondsOfRest());
+            }
             List<String> arguments =
                     new ArrayList<>(spec.commandLine().getParseResult().originalArgs());
             arguments.add(0, IN_THIS_JVM + "=" + String.join(",", ofStore));
@@ -171,18 +178,25 @@ final class Benchmarks implements Callable<Integer> {
         return failed;
     }
 
+    private int secondsOfRest() {
+        return quick ? 0 : SECONDS_OF_REST;
+    }
+
     private boolean replacesAll() {
         return providers.isEmpty() && !freeKeysOnly;
     }
 
     /** Runs the suites of one store, which share their warm-up. Writes the results and the page after each one, and returns whether none failed. */
-    private boolean runHere(List<Suite> suites, Path docs, Path results) throws IOException {
+    private boolean runHere(List<Suite> suites, Path docs, Path results) throws IOException, InterruptedException {
         String command = spec.commandLine().getParseResult().originalArgs().stream()
                 .filter(argument -> !argument.startsWith(IN_THIS_JVM))
                 .collect(Collectors.joining(" ", "./benchmark ", ""));
         Map<String, String> warmUps = new ConcurrentHashMap<>();
         boolean hasFailed = false;
         for (Suite suite : suites) {
+            if (suites.indexOf(suite) > 0) {
+                TimeUnit.SECONDS.sleep(secondsOfRest());
+            }
             long start = System.nanoTime();
             Duration limit = Duration.ofSeconds(suite.seconds() * (isLong ? 10L : 3L));
             SuiteRun run = new SuiteRun(suite.name(), quick, isLong, limit, warmUps);

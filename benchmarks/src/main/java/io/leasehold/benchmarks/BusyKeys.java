@@ -18,7 +18,10 @@ record BusyKeys(Duration roundTrip, Duration hold, double skew) {
 
     static final BusyKeys USUAL = new BusyKeys(Duration.ofMillis(10), Duration.ofMillis(2), 0.99);
 
-    private static final int ROUNDS = 3;
+    private static final int ROUNDS_OF_WAITERS = 3;
+
+    /** One round is short for the queue of the hottest key, so only the median of many can be repeated. */
+    private static final int ROUNDS_OF_WEB_SERVICE = 15;
 
     BusyKeys {
         if (roundTrip.isNegative() || hold.isNegative() || !(skew >= 0)) {
@@ -58,11 +61,12 @@ record BusyKeys(Duration roundTrip, Duration hold, double skew) {
             if (run.isOfFreeKeysOnly()) {
                 return;
             }
-            run.measure(Workload.WEB_SERVICE.title, () -> service.measure(lineup.webService(), ROUNDS));
+            run.measure(Workload.WEB_SERVICE.title, () -> service.measure(lineup.webService(), ROUNDS_OF_WEB_SERVICE));
             run.measure(Workload.BUSY_KEY.title, () -> waiters.busyKey(lineup.waitingThreads()));
             run.measure(
                     Workload.WAITERS.title,
-                    () -> waiters.crowd(lineup.waitingThreads(), WarmUp.NONE, ROUNDS, Duration.ofMinutes(1)));
+                    () -> waiters.crowd(
+                            lineup.waitingThreads(), WarmUp.NONE, ROUNDS_OF_WAITERS, Duration.ofMinutes(1)));
         }
     }
 }

@@ -48,7 +48,7 @@ final class SuiteRun {
         this.sampler = new Sampler(suite, isQuick, work -> note(UNSTABLE, work));
         this.isLong = isLong;
         this.endNanos = System.nanoTime() + limit.toNanos();
-        this.perWorkload = Durations.max(WORKLOAD, limit.dividedBy(4));
+        this.perWorkload = Durations.max(WORKLOAD, limit.dividedBy(2));
     }
 
     Sampler sampler() {
