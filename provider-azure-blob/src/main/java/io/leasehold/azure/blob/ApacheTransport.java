@@ -30,6 +30,7 @@ import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
+import org.apache.hc.client5.http.impl.DefaultClientConnectionReuseStrategy;
 import org.apache.hc.client5.http.impl.DefaultConnectionKeepAliveStrategy;
 import org.apache.hc.client5.http.impl.auth.BasicScheme;
 import org.apache.hc.client5.http.impl.auth.SystemDefaultCredentialsProvider;
@@ -105,6 +106,9 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
                 .build();
         http = HttpClients.custom()
                 .setConnectionManager(pool)
+                .setConnectionReuseStrategy((request, response, context) ->
+                        DefaultClientConnectionReuseStrategy.INSTANCE.keepAlive(request, response, context)
+                                && outlastsRoundTrip(response, context))
                 .setKeepAliveStrategy(ApacheTransport::maxIdle)
                 .setRoutePlanner(new ProxyOfJvm())
                 .setDefaultCredentialsProvider(new SystemDefaultCredentialsProvider())
@@ -210,11 +214,23 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
 
     /** A second and a round trip less than the server allows: a write that meets the close of its connection has an unknown outcome. */
     private static TimeValue maxIdle(org.apache.hc.core5.http.HttpResponse response, HttpContext context) {
-        Duration allowed = Duration.ofMillis(DefaultConnectionKeepAliveStrategy.INSTANCE
+        Duration left = allowedIdle(response, context).minusSeconds(1).minus(roundTrip(context));
+        return positive(Durations.min(left, RequestRunner.MAX_IDLE));
+    }
+
+    /** Whether a request that is sent at once still finds the connection open, even if it travels somewhat longer. */
+    private static boolean outlastsRoundTrip(org.apache.hc.core5.http.HttpResponse response, HttpContext context) {
+        return roundTrip(context).multipliedBy(5).dividedBy(4).compareTo(allowedIdle(response, context)) < 0;
+    }
+
+    private static Duration allowedIdle(org.apache.hc.core5.http.HttpResponse response, HttpContext context) {
+        return Duration.ofMillis(DefaultConnectionKeepAliveStrategy.INSTANCE
                 .getKeepAliveDuration(response, context)
                 .toMilliseconds());
-        Duration roundTrip = ((Deadline) context.getAttribute(DEADLINE)).elapsed();
-        return positive(Durations.min(allowed.minusSeconds(1).minus(roundTrip), RequestRunner.MAX_IDLE));
+    }
+
+    private static Duration roundTrip(HttpContext context) {
+        return ((Deadline) context.getAttribute(DEADLINE)).elapsed();
     }
 
     /** To the library, zero means no limit. */
