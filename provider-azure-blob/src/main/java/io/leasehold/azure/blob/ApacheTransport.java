@@ -30,6 +30,7 @@ import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
+import org.apache.hc.client5.http.impl.ChainElement;
 import org.apache.hc.client5.http.impl.DefaultClientConnectionReuseStrategy;
 import org.apache.hc.client5.http.impl.DefaultConnectionKeepAliveStrategy;
 import org.apache.hc.client5.http.impl.auth.BasicScheme;
@@ -69,6 +70,9 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
     /** The key of a request's {@link Deadline} in its context. */
     static final String DEADLINE = "leasehold-deadline";
 
+    /** The key of the time when a request went out on its connection, in nanoseconds. */
+    private static final String SENT = "leasehold-sent";
+
     /** For requests of tokens. */
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -106,6 +110,10 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
                 .build();
         http = HttpClients.custom()
                 .setConnectionManager(pool)
+                .addExecInterceptorBefore(ChainElement.MAIN_TRANSPORT.name(), SENT, (request, scope, chain) -> {
+                    scope.clientContext.setAttribute(SENT, LeaseClock.system().nanoTime());
+                    return chain.proceed(request, scope);
+                })
                 .setConnectionReuseStrategy((request, response, context) ->
                         DefaultClientConnectionReuseStrategy.INSTANCE.keepAlive(request, response, context)
                                 && outlastsRoundTrip(response, context))
@@ -229,8 +237,11 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
                 .toMilliseconds());
     }
 
+    /** Leaves out the handshakes, which the next request need not repeat. A proxy's demand for a login is a part of those. */
     private static Duration roundTrip(HttpContext context) {
-        return ((Deadline) context.getAttribute(DEADLINE)).elapsed();
+        return context.getAttribute(SENT) instanceof Long sent
+                ? Duration.ofNanos(LeaseClock.system().nanoTime() - sent)
+                : Duration.ZERO;
     }
 
     /** To the library, zero means no limit. */

@@ -69,6 +69,16 @@ class AzureBlobConnectionsTest {
         return AzureBlobManifestStore.open(uri("http", azure.port()));
     }
 
+    private static SocketAzure secureAzure(Certificates certificates) throws Exception {
+        String certificate = certificates.issue("server").toString();
+        return new SocketAzure(Tls.required(ProviderSettings.of("https")
+                        .set("tls-cert", certificate)
+                        .set("tls-key", certificate)
+                        .build())
+                .context()
+                .getServerSocketFactory());
+    }
+
     private static Optional<String> write(ManifestStore store) throws Exception {
         return store.replace(ManifestStore.ABSENT, new byte[] {1}, TIMEOUT);
     }
@@ -151,6 +161,21 @@ class AzureBlobConnectionsTest {
         }
     }
 
+    /** Otherwise each request on a slow network would pay for a handshake, and lose its connection for that. */
+    @Test
+    void aSlowHandshakeDoesNotCostTheConnection() throws Exception {
+        Certificates certificates = Certificates.in(directory.resolve("tls"));
+        try (SocketAzure secure = secureAzure(certificates);
+                ManifestStore store = AzureBlobManifestStore.open(
+                        uri("https", secure.port()) + "&tls-ca=" + certificates.authority())) {
+            secure.handshakeMillis = 4100;
+            secure.script = request -> request.reply(SocketAzure.with("Keep-Alive: timeout=5", secure.apply(request)));
+            store.read(TIMEOUT);
+            assertThat(write(store)).isPresent();
+            assertThat(secure.connections).hasSize(1);
+        }
+    }
+
     @Test
     @Tag("slow")
     void aBusyClientClosesTheConnectionsThatWereIdleForTenSeconds() throws Exception {
@@ -176,15 +201,8 @@ class AzureBlobConnectionsTest {
     @Tag("slow")
     void idleConnectionsThatHaveGoneSilentHoldUpNoRequest() throws Exception {
         Certificates certificates = Certificates.in(directory.resolve("tls"));
-        String certificate = certificates.issue("server").toString();
-        ServerSocketFactory sockets = Tls.required(ProviderSettings.of("https")
-                        .set("tls-cert", certificate)
-                        .set("tls-key", certificate)
-                        .build())
-                .context()
-                .getServerSocketFactory();
         CountDownLatch together = new CountDownLatch(12);
-        try (SocketAzure secure = new SocketAzure(sockets);
+        try (SocketAzure secure = secureAzure(certificates);
                 ManifestStore store = AzureBlobManifestStore.open(
                         uri("https", secure.port()) + "&tls-ca=" + certificates.authority())) {
             secure.script = request -> {

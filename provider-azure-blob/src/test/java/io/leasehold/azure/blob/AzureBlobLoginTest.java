@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Logs in to Azurite over TLS, from a JVM that logs everything but HttpClient's debug log. That JVM knows no host names but those of its own file, and each address for tokens
@@ -293,11 +295,13 @@ class AzureBlobLoginTest {
         }
     }
 
-    @Test
-    void aProxyGetsThePasswordOfTheAuthenticator() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aProxyGetsThePasswordOfTheAuthenticator(boolean keepsConnection) throws Exception {
         environment.put("AZURE_STORAGE_KEY", AzuriteLauncher.KEY);
         try (TunnelProxy proxy = new TunnelProxy(azurite.port())) {
             proxy.login = "Basic YTpi";
+            proxy.keepsConnection = keepsConnection;
             assertThat(runBehind(proxy, uri(), "-Dauthenticator=true", "-Djdk.http.auth.tunneling.disabledSchemes="))
                     .contains("holds the lease");
         }

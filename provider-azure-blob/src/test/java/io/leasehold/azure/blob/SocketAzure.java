@@ -33,6 +33,9 @@ final class SocketAzure implements AutoCloseable {
 
     volatile Script script = request -> request.reply(apply(request));
 
+    /** How long a new connection is left unread. With TLS, its handshake waits for that. */
+    volatile int handshakeMillis;
+
     private final ServerSocket listener;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Map<String, Blob> blobs = new HashMap<>();
@@ -79,6 +82,7 @@ final class SocketAzure implements AutoCloseable {
 
     private void serve(Socket connection) {
         try (connection) {
+            Thread.sleep(handshakeMillis);
             InputStream in = connection.getInputStream();
             while (true) {
                 String head = readHead(in);

@@ -19,6 +19,9 @@ final class TunnelProxy implements AutoCloseable {
     /** What a request must contain. Otherwise the proxy asks for a login. */
     volatile String login = "";
 
+    /** Whether it expects the login on the connection on which it has asked for it. */
+    volatile boolean keepsConnection;
+
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -38,21 +41,28 @@ final class TunnelProxy implements AutoCloseable {
     private long tunnel(Socket client, int target) throws IOException {
         try (client;
                 Socket server = new Socket(InetAddress.getLoopbackAddress(), target)) {
-            StringBuilder head = new StringBuilder();
-            while (head.indexOf("\r\n\r\n") < 0) {
-                head.append((char) client.getInputStream().readNBytes(1)[0]);
-            }
-            requests.add(head.toString());
-            if (head.indexOf(login) < 0) {
-                String challenge = "Proxy-Authenticate: Basic realm=\"proxy\"\r\nConnection: close";
+            while (!readRequest(client).contains(login)) {
+                String challenge = "Proxy-Authenticate: Basic realm=\"proxy\"\r\nConnection: "
+                        + (keepsConnection ? "keep-alive" : "close");
                 client.getOutputStream()
                         .write(SocketAzure.answer(407, challenge, "").getBytes(UTF_8));
-                return 0;
+                if (!keepsConnection) {
+                    return 0;
+                }
             }
             client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));
             threads.submit(() -> server.getInputStream().transferTo(client.getOutputStream()));
             return client.getInputStream().transferTo(server.getOutputStream());
         }
+    }
+
+    private String readRequest(Socket client) throws IOException {
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            head.append((char) client.getInputStream().readNBytes(1)[0]);
+        }
+        requests.add(head.toString());
+        return head.toString();
     }
 
     @Override
