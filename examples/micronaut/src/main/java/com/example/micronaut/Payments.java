@@ -8,8 +8,6 @@ import io.micronaut.http.annotation.Post;
 import io.micronaut.http.annotation.QueryValue;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
-import jakarta.transaction.Transactional;
-import jakarta.transaction.Transactional.TxType;
 import java.time.Duration;
 
 /** Takes the payments of an order one at a time, whichever instance they reach. */
@@ -26,7 +24,6 @@ class Payments {
 
     @Post("/payments")
     @ExecuteOn(TaskExecutors.BLOCKING)
-    @Transactional(TxType.NEVER) // a caller's transaction would commit after the release
     void pay(long orderId, @QueryValue long cents) throws InterruptedException {
         LeaseSpec order = LeaseSpec.of("order/" + orderId).shortLived();
         Duration maxWait = Duration.ofSeconds(10);

@@ -10,17 +10,18 @@ import jakarta.transaction.Transactional;
 class Till {
 
     private final Orders orders;
+    private final Bank bank;
 
-    Till(Orders orders) {
+    Till(Orders orders, Bank bank) {
         this.orders = orders;
+        this.bank = bank;
     }
 
     @Transactional
     void book(long orderId, long cents) throws InterruptedException {
         Order order =
                 orders.findById(orderId).orElseThrow(() -> new HttpStatusException(HttpStatus.NOT_FOUND, "no order"));
-        System.out.println("charging " + cents + " cents for order " + orderId);
-        Thread.sleep(1_000); // stands for the call of a bank
         orders.update(new Order(orderId, order.paid() + cents));
+        bank.charge(orderId, cents); // if it declines, the update is rolled back
     }
 }

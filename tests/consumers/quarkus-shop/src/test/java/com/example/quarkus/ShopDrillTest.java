@@ -105,11 +105,19 @@ class ShopDrillTest {
         requireBooked(1);
     }
 
-    @Test
-    void aChargeThatFailsBooksNothing() throws Exception {
+    /** The till inserts the payment before the bank declines, so only a transaction takes that back. */
+    @ParameterizedTest
+    @ValueSource(strings = {PAY, PAY_ASYNC, "drill/after-lookup/%d"})
+    void aDeclinedPaymentIsRolledBack(String endpoint) throws Exception {
+        assertThat(pay(leader, endpoint).join()).isEqualTo(204);
         services.hold(charge()).complete(402);
-        assertThat(pay(leader, PAY).join()).isEqualTo(500);
-        requireBooked(0);
+
+        assertThat(List.of(pay(leader, endpoint), pay(standby, endpoint)))
+                .extracting(CompletableFuture::join)
+                .containsExactly(500, 500);
+
+        assertThat(services.count(charge())).as("calls of the bank").isEqualTo(3);
+        requireBooked(1);
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,6 +41,7 @@ class TwoInstancesTest {
     private static final long PERIOD_SECONDS = 5;
     private static final String REPORT = "report of ";
     private static final String PAY = "/orders/1/payments?cents=1";
+    private static final String PAY_TOO_MUCH = "/orders/1/payments?cents=200000";
     private static final String QUARKUS = "-jar quarkus/target/quarkus-app/quarkus-run.jar";
     private static final String MICRONAUT =
             "-cp micronaut/target/shop.jar:micronaut/target/lib/* com.example.micronaut.Application";
@@ -111,9 +114,9 @@ class TwoInstancesTest {
             try (Socket customer = new Socket("127.0.0.1", first)) {
                 customer.getOutputStream()
                         .write(("POST " + PAY + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n\r\n").getBytes(US_ASCII));
-                unused = await("charging");
+                Awaitility.await().atMost(1, TimeUnit.MINUTES).until(() -> isBlocking(sql));
             }
-            CompletableFuture<Integer> waiter = pay(second);
+            CompletableFuture<Integer> waiter = pay(second, PAY);
             Awaitility.await().until(() -> leases.inspect("order/1").orElseThrow().queue().size() == 1);
 
             processes.get(deployed).toHandle().destroy();
@@ -121,14 +124,46 @@ class TwoInstancesTest {
             console.commit();
 
             assertThat(waiter.get()).isEqualTo(200);
-            ResultSet order = sql.executeQuery("select paid from orders where id = 1");
-            order.next();
-            assertThat(order.getLong(1)).as("the order's sum").isEqualTo(2);
+            assertThat(paid(sql)).as("the order's sum").isEqualTo(2);
         }
     }
 
-    private static CompletableFuture<Integer> pay(int port) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + PAY))
+    /** The till updates the order before the bank declines, so only a transaction takes that back. */
+    @Test
+    void micronautRollsADeclinedPaymentBack() throws Exception {
+        int first = start(MICRONAUT);
+        Line unused = await("Startup completed");
+        int second = start(MICRONAUT);
+        unused = await("Startup completed");
+
+        assertThat(List.of(pay(first, PAY_TOO_MUCH), pay(second, PAY), pay(second, PAY_TOO_MUCH), pay(first, PAY)))
+                .extracting(CompletableFuture::join)
+                .containsExactly(402, 200, 402, 200);
+
+        try (Connection console = DriverManager.getConnection(database.uri());
+                Statement sql = console.createStatement()) {
+            assertThat(paid(sql)).as("the order's sum").isEqualTo(2);
+        }
+    }
+
+    private static long paid(Statement sql) throws SQLException {
+        return query(sql, "select paid from orders where id = 1");
+    }
+
+    /** Says whether another session waits for a lock of this one. */
+    private static boolean isBlocking(Statement sql) throws SQLException {
+        return query(sql, "select count(*) from pg_locks where pg_backend_pid() = any(pg_blocking_pids(pid))") > 0;
+    }
+
+    private static long query(Statement sql, String query) throws SQLException {
+        try (ResultSet row = sql.executeQuery(query)) {
+            row.next();
+            return row.getLong(1);
+        }
+    }
+
+    private static CompletableFuture<Integer> pay(int port, String path) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build();
         return HttpClient.newHttpClient()
