@@ -6,8 +6,8 @@ export PATH=$PATH:/usr/sbin:/sbin:${root:?}/target/conda/bin:$root/target/conda-
 PATH=$PATH:$root/target/conda-kube-apiserver/bin:$root/target/conda-kubectl/bin:$root/target/conda-mongod/bin
 PATH=$PATH:$root/target/npm/node_modules/.bin
 
-# The released commits, one a line, which the step "upgrade" starts from. build/baseline adds to the file.
-releases_file=$root/tests/compatibility/src/test/resources/baseline/commits
+# Names the commit of the previous release, which the step "upgrade" starts from. build/baseline writes it.
+release_file=$root/tests/compatibility/src/test/resources/baseline/commit
 
 # Builds the command of the commit $1 in the directory $2.
 build_release() {
@@ -140,9 +140,8 @@ missing_prerequisites() {
     documents) has micromamba || echo "  documents needs micromamba, which installs the generator of the site" ;;
     bundle) [ -e "$root/.git" ] || echo "  bundle needs a Git clone" ;;
     upgrade)
-      while read -r commit; do
-        git cat-file -e "$commit" 2>/dev/null || echo "  upgrade needs every release: git fetch origin $commit"
-      done <"$releases_file"
+      commit=$(<"$release_file")
+      git cat-file -e "$commit" 2>/dev/null || echo "  upgrade needs the previous release: git fetch origin $commit"
       ;;
     esac
   done

@@ -115,12 +115,11 @@ forget_classes() {
 
 step_upgrade() {
   local commit previous status=0
-  for commit in $(<"${releases_file:?}"); do
-    previous=${root:?}/target/releases/${commit:0:8}
-    echo "verify: beside the release ${commit:0:8}"
-    build_release "$commit" "$previous"
-    maven_test -pl cli -am -Dtest=RaftUpgradeTest,MixedClientsTest "-Dleasehold.previous=$(sed -n 2p "$previous/.leasehold-build/current")" || status=$?
-  done
+  commit=$(<"${release_file:?}")
+  previous=${root:?}/target/releases/${commit:0:8}
+  echo "verify: beside the release ${commit:0:8}"
+  build_release "$commit" "$previous"
+  maven_test -pl cli -am -Dtest=RaftUpgradeTest,MixedClientsTest "-Dleasehold.previous=$(sed -n 2p "$previous/.leasehold-build/current")" || status=$?
   maven_test -pl tests/core -am '-Dtest=SimulationTest#*Release*' || status=$?
   return "$status"
 }

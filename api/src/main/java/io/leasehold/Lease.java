@@ -55,9 +55,7 @@ public interface Lease extends AutoCloseable {
      * @param fromNow positive
      * @throws LeaseLostException if the lease is over
      */
-    default void holdAtMostFor(Duration fromNow) {
-        throw new UnsupportedOperationException("this lease cannot change its limit");
-    }
+    void holdAtMostFor(Duration fromNow);
 
     /**
      * Replaces {@link LeaseSpec#minimumHold}. Sends nothing.
@@ -65,9 +63,7 @@ public interface Lease extends AutoCloseable {
      * @param fromNow from zero to the provider's largest ttl
      * @throws LeaseLostException if the lease is over
      */
-    default void holdAtLeastFor(Duration fromNow) {
-        throw new UnsupportedOperationException("this lease cannot change its minimum hold");
-    }
+    void holdAtLeastFor(Duration fromNow);
 
     /**
      * Completes once with the reason when the lease ends, on a thread of the client, which may be blocked. Before that,
@@ -95,27 +91,10 @@ public interface Lease extends AutoCloseable {
      * Does the same as {@link #release()} without blocking, for event loops and reactive code. {@link #isHeld()} is false when this method returns.
      * {@link LeaseClient#close()} waits for the release.
      *
-     * <p>The default, for other implementations of this interface, calls {@link #release()} on a new thread.
-     *
      * @return completes on a thread of the client when the key is free, and fails with what {@link #release()} would throw. Cancelling it does not
      *     stop the release
      */
-    default CompletableFuture<Void> releaseAsync() {
-        CompletableFuture<Void> released = new CompletableFuture<>();
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        release();
-                        released.complete(null);
-                    } catch (InterruptedException | RuntimeException | Error e) {
-                        released.completeExceptionally(e);
-                    }
-                },
-                "leasehold-release");
-        thread.setDaemon(true);
-        thread.start();
-        return released;
-    }
+    CompletableFuture<Void> releaseAsync();
 
     /**
      * Gives the lease up in favour of a named holder: the key stays reserved for it for one ttl, and is then open to all.

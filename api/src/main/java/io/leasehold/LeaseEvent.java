@@ -17,22 +17,10 @@ public sealed interface LeaseEvent {
      * An attempt to acquire is about to be sent.
      *
      * @param nanoTime the instant before the request is handed over
+     * @param isShortLived whether the caller's spec is {@link LeaseSpec#shortLived}, so that the key is a poor label for a metric
      */
-    record AttemptSent(String key, LeaseId leaseId, long term, long nanoTime) implements LeaseEvent {
-
-        /** An event that tells whether its key {@linkplain #isShortLived is short-lived}. */
-        public AttemptSent(String key, LeaseId leaseId, long term, long nanoTime, boolean isShortLived) {
-            this(key, leaseId, term, nanoTime);
-            if (isShortLived) {
-                ShortLivedAttempts.EVENTS.add(this);
-            }
-        }
-
-        /** Says whether the caller's spec is {@link LeaseSpec#shortLived}, so that the key is a poor label for a metric. {@code equals} ignores it. */
-        public boolean isShortLived() {
-            return ShortLivedAttempts.EVENTS.contains(this);
-        }
-    }
+    record AttemptSent(String key, LeaseId leaseId, long term, long nanoTime, boolean isShortLived)
+            implements LeaseEvent {}
 
     /**
      * An attempt was granted.
@@ -99,29 +87,11 @@ public sealed interface LeaseEvent {
      *
      * @param held from the grant to the end
      * @param nanoTime from when on {@link Lease#isHeld()} was false
+     * @param explanation says for people how the loss came about: who revoked the lease and why, which limit ran out, how long the process was paused, or
+     *     since when the store was silent. It is empty if nothing is known
      */
-    record Lost(Fence fence, LossReason reason, Duration held, long nanoTime) implements LeaseEvent {
-
-        /** An event with an {@link #explanation}. */
-        public Lost(Fence fence, LossReason reason, Duration held, long nanoTime, String explanation) {
-            this(fence, reason, held, nanoTime);
-            LossExplanations.ofEvents().put(this, explanation);
-        }
-
-        /**
-         * Says for people how the loss came about: who revoked the lease and why, which limit ran out, how long the process was paused, or since when the store
-         * was silent. It is empty if nothing is known, and {@code equals} ignores it.
-         */
-        public String explanation() {
-            return LossExplanations.ofEvents().getOrDefault(this, "");
-        }
-
-        @Override
-        public String toString() {
-            return "Lost[fence=%s, reason=%s, held=%s, nanoTime=%d, explanation=%s]"
-                    .formatted(fence, reason, held, nanoTime, explanation());
-        }
-    }
+    record Lost(Fence fence, LossReason reason, Duration held, long nanoTime, String explanation)
+            implements LeaseEvent {}
 
     /**
      * This process gave a lease up; the request is about to be sent.

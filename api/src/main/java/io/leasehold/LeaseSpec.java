@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -40,7 +39,7 @@ public final class LeaseSpec {
         private Duration ttl = DEFAULT_TTL;
         private double margin = DEFAULT_MARGIN;
         private Optional<Duration> heartbeatPeriod = Optional.empty();
-        private LongSupplier term = NoTerm.INSTANCE;
+        private LongSupplier term = NoTerm.LOWEST;
         private Optional<HolderId> holder = Optional.empty();
         private boolean reclaims;
         private Map<String, String> attributes = Map.of();
@@ -199,41 +198,18 @@ public final class LeaseSpec {
      * one key. A spec that names no term follows only the whole store, and is refused then.
      */
     public LeaseSpec latestTerm() {
-        return term(new LatestTerm());
+        return term(NoTerm.LATEST);
     }
 
     /** Differs from a supplier of the application that gives 1, which has named that term. */
     private enum NoTerm implements LongSupplier {
-        INSTANCE;
+        LOWEST,
+        LATEST;
 
         @Override
         public long getAsLong() {
             return 1;
         }
-    }
-
-    /** Only {@link LeaseSpec#accepts} raises it. */
-    private static final class LatestTerm implements LongSupplier {
-        private final AtomicLong known = new AtomicLong(1);
-
-        @Override
-        public long getAsLong() {
-            return known.get();
-        }
-    }
-
-    /**
-     * Whether {@link #latestTerm} was set. If so, {@link #term()} gives at least that term from now on.
-     *
-     * @deprecated the client remembers the terms of its keys itself; ask {@link #followsLatestTerm}
-     */
-    @Deprecated
-    public boolean accepts(long published) {
-        if (values.term instanceof LatestTerm latest) {
-            long unused = latest.known.accumulateAndGet(published, Math::max);
-            return true;
-        }
-        return false;
     }
 
     /** Sets the holder's name; the client's if not set. */
@@ -365,12 +341,12 @@ public final class LeaseSpec {
 
     /** Whether the spec names no term, so that the client uses the lowest term of its store. */
     public boolean followsLowestTerm() {
-        return values.term instanceof NoTerm;
+        return values.term == NoTerm.LOWEST;
     }
 
     /** Whether {@link #latestTerm} was set. */
     public boolean followsLatestTerm() {
-        return values.term instanceof LatestTerm;
+        return values.term == NoTerm.LATEST;
     }
 
     /** Empty for that of the client. */

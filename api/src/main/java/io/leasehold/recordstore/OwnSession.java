@@ -365,7 +365,7 @@ final class OwnSession implements SharedHeartbeat {
             if (!isOnOwnServer(key)) {
                 end();
             }
-            if (!life.equals(Life.ENDLESS) && !all.hasOneServer.getAsBoolean()) {
+            if (!life.equals(Life.ENDLESS) && !all.hasOneServer) {
                 dropAll(member -> !isOnOwnServer(member.key()));
             }
             forgetExpired(now);

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * Finds a {@link Session} of this process for each lease. A lease gets a slot with a heartbeat of its own, so short leases never see a session. From
@@ -44,7 +43,7 @@ final class OwnSessions {
     private final RecordStore store;
     private final LeaseClock clock;
     private final OwnAttempts attempts;
-    final BooleanSupplier hasOneServer;
+    final boolean hasOneServer;
     private final double checksPerSecond;
 
     @GuardedBy("this")
@@ -76,11 +75,10 @@ final class OwnSessions {
         }
     }
 
-    @SuppressWarnings("deprecation") // stores may still answer by the former method
     OwnSessions(RecordStoreProvider.Builder settings, OwnAttempts attempts) {
         this.store = settings.store;
         this.clock = settings.context.clock();
-        this.hasOneServer = () -> settings.hasOneServer || store.hasOneLife();
+        this.hasOneServer = settings.hasOneServer;
         this.attempts = attempts;
         this.checksPerSecond = settings.checksPerSecond;
         this.savedAtNanos = clock.nanoTime();

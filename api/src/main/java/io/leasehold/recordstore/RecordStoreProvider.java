@@ -10,6 +10,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.NotificationFilter.Interest;
 import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -303,35 +304,10 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
          * {@link Capability#BATCHED_HEARTBEATS} are added unless they are withdrawn, and {@link Capability#INSTANT_TAKEOVER} if there is a witness.
          *
          * @param traits of the live back end
-         * @deprecated pass {@link StoreFeatures.Builder#capabilities} and the bounds to {@link #features}
          */
-        @Deprecated
+        @Internal
         public Builder traits(ProviderTraits traits) {
             this.traits = traits;
-            return this;
-        }
-
-        /**
-         * Proves that holders are gone; by default nothing is proved.
-         *
-         * @param witness called while a contender decides
-         * @deprecated pass {@link StoreFeatures.Builder#witness} to {@link #features}
-         */
-        @Deprecated
-        public Builder witness(HolderWitness witness) {
-            this.witness = witness;
-            return this;
-        }
-
-        /**
-         * Where observations of other holders are kept; by default in memory.
-         *
-         * @param observations kept beyond the life of this provider
-         * @deprecated pass {@link StoreFeatures.Builder#observations} to {@link #features}
-         */
-        @Deprecated
-        public Builder observations(Observations observations) {
-            this.observations = Optional.of(observations);
             return this;
         }
 
@@ -342,59 +318,13 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
          * @param rememberedKeys at least 1; above the number of leases this process holds at once
          * @throws IllegalArgumentException if it is below 1
          */
+        @Internal
         public Builder rememberedKeys(int rememberedKeys) {
             if (rememberedKeys < 1) {
                 throw new IllegalArgumentException("rememberedKeys is " + rememberedKeys + "; the minimum is 1");
             }
             this.rememberedLeases = rememberedKeys;
             this.rememberedKeys = rememberedKeys;
-            return this;
-        }
-
-        /**
-         * Limits the reads with which sessions check that the records of their leases are still there. By default they read each record once in 50
-         * heartbeats. With fewer reads, a holder notices later that somebody has deleted or overwritten its record by hand.
-         *
-         * @param checksPerSecond of all sessions together; 0 for none
-         * @throws IllegalArgumentException if it is negative
-         * @deprecated pass {@link StoreFeatures.Builder#maxChecksPerSecond} to {@link #features}
-         */
-        @Deprecated
-        public Builder maxChecksPerSecond(int checksPerSecond) {
-            this.checksPerSecond = requireChecks(checksPerSecond);
-            return this;
-        }
-
-        static int requireChecks(int checksPerSecond) {
-            if (checksPerSecond < 0) {
-                throw new IllegalArgumentException("checks per second are " + checksPerSecond + "; the minimum is 0");
-            }
-            return checksPerSecond;
-        }
-
-        /**
-         * Lets an acquire create a key that this provider does not know, instead of reading it first. A new key then costs one
-         * request less. This pays if the store tells with a refusal what the key has instead.
-         *
-         * @deprecated pass {@link StoreFeatures.Builder#createFirst} to {@link #features}
-         */
-        @Deprecated
-        public Builder createFirst() {
-            createsFirst = true;
-            return this;
-        }
-
-        /**
-         * Names the server epoch, which changes when the back end is restored from a copy; by default it has only one.
-         * Grants carry the name in their record, and a key whose record carries another one is granted only to a higher
-         * term: its generations may have been given before.
-         *
-         * @param incarnation an id; empty if it is not known
-         * @deprecated pass {@link StoreFeatures.Builder#serverEpoch} to {@link #features}
-         */
-        @Deprecated
-        public Builder incarnation(String incarnation) {
-            this.incarnation = incarnation;
             return this;
         }
 

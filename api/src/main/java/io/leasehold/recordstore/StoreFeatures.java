@@ -181,7 +181,10 @@ public final class StoreFeatures {
          * @throws IllegalArgumentException if it is negative
          */
         public Builder maxChecksPerSecond(int checksPerSecond) {
-            this.checksPerSecond = RecordStoreProvider.Builder.requireChecks(checksPerSecond);
+            if (checksPerSecond < 0) {
+                throw new IllegalArgumentException("checks per second are " + checksPerSecond + "; the minimum is 0");
+            }
+            this.checksPerSecond = checksPerSecond;
             return this;
         }
 

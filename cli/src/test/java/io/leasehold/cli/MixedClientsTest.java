@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of a release and of this commit take turns on one key of a real Redis. {@code ./verify release upgrade} runs this with the class path of each release. */
+/** Clients of the previous release and of this commit take turns on one key of a real Redis. {@code ./verify release upgrade} runs this with the class path of that release. */
 @Tag("upgrade")
 @Tag("slow")
 class MixedClientsTest {
@@ -37,9 +37,6 @@ class MixedClientsTest {
     static final class Worker {
         public static void main(String[] arguments) throws Exception {
             Path log = Path.of(arguments[1]);
-            // While classes load, 1a1d4582 may take its connection for dead and replace it. If it is subscribing just
-            // then, it loses the subscription and polls for each of its turns. So another client loads the classes.
-            connect(arguments[0]).close();
             try (LeaseClient client = connect(arguments[0])) {
                 System.out.println(READY);
                 System.in.transferTo(OutputStream.nullOutputStream()); // ends when all are ready

@@ -41,12 +41,12 @@ class FlightRecorderTest {
     void everyEventOfAClientBecomesAnEntry() {
         HistoryRecorder recorder = HistoryRecorder.inMemory("m", new ManualClock());
         List.of(
-                        new LeaseEvent.AttemptSent(KEY, lease(1), 1, 10),
+                        new LeaseEvent.AttemptSent(KEY, lease(1), 1, 10, false),
                         new LeaseEvent.Refused(KEY, lease(1), Outcome.UNKNOWN, "cut", 11),
                         new LeaseEvent.Granted(A, HolderId.of("h"), 50, Duration.ZERO, 12),
                         new LeaseEvent.Extended(A, 60, Duration.ofNanos(5), 20),
                         new LeaseEvent.BeatMissed(A, Duration.ofNanos(9), Duration.ZERO, Optional.empty(), 30),
-                        new LeaseEvent.Lost(A, LossReason.EXPIRED, Duration.ofNanos(48), 60),
+                        new LeaseEvent.Lost(A, LossReason.EXPIRED, Duration.ofNanos(48), 60, ""),
                         new LeaseEvent.Released(B, Duration.ZERO, 70),
                         new LeaseEvent.ReleaseAnswered(KEY, lease(2), "released", Duration.ofNanos(2), 72),
                         new LeaseEvent.ReleaseAnswered(KEY, lease(3), "not held", Duration.ofNanos(2), 74),
@@ -74,7 +74,7 @@ class FlightRecorderTest {
     @Test
     void aGrantIsInTheFileBeforeTheRecorderIsClosed() throws IOException {
         try (FlightRecorder recorder = FlightRecorder.inDirectory(directory.resolve("new"))) {
-            recorder.onEvent(new LeaseEvent.AttemptSent(KEY, lease(1), 1, 10));
+            recorder.onEvent(new LeaseEvent.AttemptSent(KEY, lease(1), 1, 10, false));
             recorder.onEvent(new LeaseEvent.Granted(A, HolderId.of("h"), 50, Duration.ZERO, 12));
             assertThat(Files.readAllLines(recorder.file())).hasSize(3);
         }
@@ -95,7 +95,7 @@ class FlightRecorderTest {
     void whatIsRecordedAfterTheCloseIsDropped() throws IOException {
         FlightRecorder recorder = FlightRecorder.inDirectory(directory);
         recorder.close();
-        recorder.onEvent(new LeaseEvent.AttemptSent(KEY, lease(1), 1, 10));
+        recorder.onEvent(new LeaseEvent.AttemptSent(KEY, lease(1), 1, 10, false));
         recorder.close();
         assertThat(Files.readAllLines(recorder.file())).hasSize(2);
     }

@@ -70,17 +70,6 @@ public final class DynamoDbLeases implements ProviderBuilder {
         return using(table).asyncClient(client);
     }
 
-    /**
-     * The former name.
-     *
-     * @deprecated use {@link #using(String)}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // the annotation is no dependency
-    public static DynamoDbLeases in(String table) {
-        return using(table);
-    }
-
     /** Names the partition key of the table, which is of type S; {@code pk} if not set. */
     public DynamoDbLeases key(String keyAttribute) {
         this.keyAttribute = keyAttribute;

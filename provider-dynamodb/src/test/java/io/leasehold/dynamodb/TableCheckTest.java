@@ -51,9 +51,8 @@ class TableCheckTest {
         }
     };
 
-    @SuppressWarnings("deprecation") // the released name
     private DynamoDbLeases leases() {
-        return DynamoDbLeases.in("leases").client(service);
+        return DynamoDbLeases.using("leases").client(service);
     }
 
     private static Supplier<TableDescription> missing() {

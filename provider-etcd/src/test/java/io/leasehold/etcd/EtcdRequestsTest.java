@@ -180,13 +180,12 @@ class EtcdRequestsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the released name
     void keysOfTwoNamespacesAreApartAndListedPageByPage() throws Exception {
         for (int i = 0; i < 3; i++) {
             grant(provider, "listed-" + i, 0);
         }
         try (WriteLeaseProvider other =
-                EtcdProvider.over(client).namespace("other/part").open()) {
+                EtcdLeases.using(client).namespace("other/part").open()) {
             grant(other, "listed-0", 0);
             assertThat(other.admin().orElseThrow().list(prefix, TIMEOUT)).hasSize(1);
         }

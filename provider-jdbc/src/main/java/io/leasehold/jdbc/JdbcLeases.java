@@ -57,17 +57,6 @@ public final class JdbcLeases implements ProviderBuilder {
         return new JdbcLeases(database::getConnection, true);
     }
 
-    /**
-     * The former name.
-     *
-     * @deprecated use {@link #using}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // the annotation is no dependency
-    public static JdbcLeases in(DataSource database) {
-        return using(database);
-    }
-
     /** Opens connections itself, and keeps them. The driver may wait for each of so many servers before it finds the primary. */
     static JdbcLeases at(ConnectionSource url, long servers) {
         JdbcLeases leases = new JdbcLeases(url, false);

@@ -112,10 +112,9 @@ class PostgresTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the released name
     void aFreeKeyCostsOneRequest() throws Exception {
         Pool pool = new Pool();
-        try (WriteLeaseProvider provider = JdbcLeases.in(pool).open();
+        try (WriteLeaseProvider provider = JdbcLeases.using(pool).open();
                 LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("cheap", LONG).close();
             await("the release is notified").until(() -> pool.returned.size() == pool.given.get());

@@ -121,26 +121,6 @@ public final class FencedDocuments<T> {
      * @throws IllegalArgumentException if it has no {@code _id}
      */
     public void insertNew(T document) {
-        Optional<MongoWriteException> duplicate = tryToInsert(document);
-        if (duplicate.isPresent()) {
-            throw duplicate.get();
-        }
-    }
-
-    /**
-     * Inserts a document that is claimed from the start.
-     *
-     * @return false if one with its id exists; claim that
-     * @throws IllegalArgumentException if it has no {@code _id}
-     * @deprecated A caller that ignores the result loses its write. Use {@link #insertNew}, which throws.
-     */
-    @Deprecated
-    public boolean insert(T document) {
-        return tryToInsert(document).isEmpty();
-    }
-
-    /** Returns the driver's error if a document with this id exists, and no newer holder has claimed it. */
-    private Optional<MongoWriteException> tryToInsert(T document) {
         BsonDocument fenced = withClaim(document);
         BsonValue id = fenced.get("_id");
         if (id == null) {
@@ -148,13 +128,12 @@ public final class FencedDocuments<T> {
         }
         try {
             boolean unused = send(() -> raw.insertOne(fenced).wasAcknowledged());
-            return Optional.empty();
         } catch (MongoWriteException e) {
             if (e.getError().getCategory() != ErrorCategory.DUPLICATE_KEY) {
                 throw e;
             }
             claimIn(find(id).orElseThrow(() -> e)).ifPresent(claim::requireNotOvertaken);
-            return Optional.of(e);
+            throw e;
         }
     }
 

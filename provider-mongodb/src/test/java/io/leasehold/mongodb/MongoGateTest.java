@@ -144,15 +144,14 @@ class MongoGateTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // why: released programs call insert
     void aDeletedDocumentIsInsertedOnce() {
         FencedDocuments<Document> own = MongoFencingGate.documents(orders, next);
         own.claim(key);
         own.delete(key);
         assertThat(own.claim(key)).isEmpty();
-        assertThat(own.insert(new Document("_id", key))).isTrue();
-        assertThat(own.insert(new Document("_id", key))).isFalse();
-        assertThatThrownBy(() -> MongoFencingGate.documents(orders, old).insert(new Document("_id", key)))
+        own.insertNew(new Document("_id", key));
+        assertThatThrownBy(() -> own.insertNew(new Document("_id", key))).isInstanceOf(MongoWriteException.class);
+        assertThatThrownBy(() -> MongoFencingGate.documents(orders, old).insertNew(new Document("_id", key)))
                 .isInstanceOf(StaleTokenException.class);
         own.update(key, Updates.inc("n", 1));
         assertThat(count()).isOne();

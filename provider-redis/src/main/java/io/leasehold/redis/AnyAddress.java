@@ -1,6 +1,5 @@
 package io.leasehold.redis;
 
-import io.leasehold.recordstore.spi.Addresses;
 import io.leasehold.spi.DaemonThreads;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -12,7 +11,6 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a channel to whichever address of its host name answers. Netty would try only the first one. */
-@SuppressWarnings("deprecation") // why: Redis does not count a connection without a login against its host
 final class AnyAddress extends ChannelOutboundHandlerAdapter {
 
     private static final Duration LONGEST_SEARCH = Duration.ofSeconds(3);

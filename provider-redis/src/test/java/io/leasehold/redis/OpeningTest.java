@@ -228,7 +228,6 @@ class OpeningTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the released name
     void r12_1_whatIsHandedInStaysOpen() throws Exception {
         start();
         RedisURI uri = RedisURI.create("127.0.0.1", server.port());
@@ -243,8 +242,7 @@ class OpeningTest {
                 first = onClient.acquire("orders");
                 onClient.release(first);
             }
-            try (Opened onClient =
-                    Opened.by(RedisProviderBuilder.on(client, uri).namespace("a")::open)) {
+            try (Opened onClient = Opened.by(RedisLeases.using(client, uri).namespace("a")::open)) {
                 assertThat(onClient.acquire("orders").token().generation())
                         .isEqualTo(first.token().generation() + 1);
             }

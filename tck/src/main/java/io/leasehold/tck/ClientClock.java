@@ -189,7 +189,7 @@ public final class ClientClock implements LeaseClock {
     LeaseEvent toCommon(LeaseEvent event) {
         long at = toCommon(event.nanoTime());
         if (event instanceof LeaseEvent.AttemptSent sent) {
-            return new LeaseEvent.AttemptSent(sent.key(), sent.leaseId(), sent.term(), at);
+            return new LeaseEvent.AttemptSent(sent.key(), sent.leaseId(), sent.term(), at, sent.isShortLived());
         } else if (event instanceof LeaseEvent.Granted granted) {
             long until = toCommon(granted.validUntil());
             return new LeaseEvent.Granted(granted.fence(), granted.holder(), until, granted.waited(), at);
@@ -201,7 +201,7 @@ public final class ClientClock implements LeaseClock {
         } else if (event instanceof LeaseEvent.BeatMissed missed) {
             return new LeaseEvent.BeatMissed(missed.fence(), missed.remaining(), missed.took(), missed.cause(), at);
         } else if (event instanceof LeaseEvent.Lost lost) {
-            return new LeaseEvent.Lost(lost.fence(), lost.reason(), lost.held(), at);
+            return new LeaseEvent.Lost(lost.fence(), lost.reason(), lost.held(), at, lost.explanation());
         } else if (event instanceof LeaseEvent.Released released) {
             return new LeaseEvent.Released(released.fence(), released.held(), at);
         } else if (event instanceof LeaseEvent.ReleaseAnswered answered) {

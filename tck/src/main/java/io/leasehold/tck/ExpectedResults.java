@@ -35,11 +35,6 @@ final class ExpectedResults {
     /** With the value "write", the page is written and not compared. */
     static final String MODE = "leasehold.tck.table";
 
-    /** A list or a page need not name these rules, so that those of the last release stay valid. */
-    private static final Set<String> NEW_RULES = Set.of(
-            "10.10", "10.11", "10.12", "10.13", "10.14", "10.15", "S17", "1.5", "8.5", "9.6", "10.16", "17.1", "17.2",
-            "17.3", "17.4", "17.5", "17.6", "17.7", "S18", "S19", "S20", "S21");
-
     private static final Path USUAL = Path.of("docs", "tck");
 
     private final Class<?> test;
@@ -69,8 +64,6 @@ final class ExpectedResults {
                     .collect(Collectors.toSet());
             List<TckReport.Rule> rules = report.rules().stream()
                     .filter(rule -> !undecided.contains(rule.id()))
-                    .filter(rule -> !NEW_RULES.contains(rule.id())
-                            || listed.stream().anyMatch(line -> line.startsWith(rule.id() + " ")))
                     .toList();
             String expected = listed.stream()
                     .filter(line -> rules.stream().anyMatch(rule -> (line + " ").startsWith(rule.id() + " ")))
@@ -111,9 +104,7 @@ final class ExpectedResults {
         boolean isWritten = isWanted || committed.isEmpty();
         String page = page(
                 report,
-                rule -> isWritten
-                        || (rule.outcome() != Outcome.PASSED && !NEW_RULES.contains(rule.id()))
-                        || committed.contains("\n| " + rule.id() + " |"));
+                rule -> isWritten || rule.outcome() != Outcome.PASSED || committed.contains("\n| " + rule.id() + " |"));
         if (isWritten) {
             Files.writeString(file, page);
         }

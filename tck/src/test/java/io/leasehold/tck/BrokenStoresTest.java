@@ -35,7 +35,6 @@ import org.junit.platform.testkit.engine.Event;
 import org.junit.platform.testkit.engine.Events;
 
 /** Each mistake that authors of stores make is caught by a rule for stores, in words about the store. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 @Tag("integration")
 class BrokenStoresTest {
 

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A slow machine does not change what a test sees in virtual time. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class KitTimeTest {
 
     private final KitTime time = KitTime.virtual();

@@ -12,7 +12,9 @@ import io.leasehold.Watch;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
@@ -126,6 +128,21 @@ class MisreportedClient implements LeaseClient {
     @Override
     public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
         return correct.schedule(task, delay);
+    }
+
+    @Override
+    public Map<String, LeaseRecord> inspectAll(Collection<String> keys) throws InterruptedException {
+        return correct.inspectAll(keys);
+    }
+
+    @Override
+    public int queuedCalls() {
+        return correct.queuedCalls();
+    }
+
+    @Override
+    public void keepLeasesAtShutdown() {
+        correct.keepLeasesAtShutdown();
     }
 
     @Override

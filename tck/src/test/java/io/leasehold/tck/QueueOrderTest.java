@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Rule 9.5 orders waiters by their arrival at the back end, however long they take to get there. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class QueueOrderTest {
 
     private final AtomicInteger waiters = new AtomicInteger();

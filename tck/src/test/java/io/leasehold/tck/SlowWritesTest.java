@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 
 /** Rule 10.1 accepts a correct store whose writes are slow, but well within the time limits of the contract. */
 @Tag("slow")
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class SlowWritesTest {
 
     private static final Duration TTL = Duration.ofSeconds(6);

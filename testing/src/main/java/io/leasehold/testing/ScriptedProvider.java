@@ -41,7 +41,6 @@ public final class ScriptedProvider extends FlakyProvider {
         this(new InMemoryRecordStore(new InMemoryRecordStore.Table(), clock), clock, traits, sharesTokens);
     }
 
-    @SuppressWarnings("deprecation") // why: a test may declare any traits, also a largest ttl
     private ScriptedProvider(InMemoryRecordStore store, LeaseClock clock, ProviderTraits traits, boolean sharesTokens) {
         super(RecordStoreProvider.over(
                         sharesTokens ? new SharedTokensStore(store) : store,

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A rolling upgrade of three members from a release to this commit, and back. {@code ./verify release upgrade}
- * runs this with the class path of each release.
+ * A rolling upgrade of three members from the previous release to this commit, and back. {@code ./verify release upgrade}
+ * runs this with the class path of that release.
  */
 @Tag("upgrade")
 @Tag("slow")

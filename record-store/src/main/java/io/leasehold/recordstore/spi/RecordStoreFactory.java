@@ -6,7 +6,6 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
-import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.recordstore.StoreFeatures;
@@ -129,13 +128,10 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
             if (!scheme.equals("file")) { // which has checked before it made its directory
                 settings.checkComment(() -> scheme.equals("local") || hasRecords(store));
             }
-            StoreFeatures features = store.features(declared);
-            RecordStoreProvider.Builder builder =
-                    RecordStoreProvider.over(store, context).features(features);
-            configure(builder, features.traits(), store, settings);
-            RecordStoreProvider provider = builder.build();
+            RecordStoreProvider provider = RecordStoreProvider.over(store, context)
+                    .features(store.features(declared))
+                    .build();
             reports.reportTo(provider);
-            opened(provider, store);
             return provider;
         } catch (RuntimeException | Error e) {
             store.close();
@@ -167,29 +163,6 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
             throw new LeaseUnavailableException("cannot connect to " + settings + ": " + e, e);
         }
     }
-
-    /**
-     * Changes the provider before it is built; by default in no way.
-     *
-     * @param declared what the features say
-     * @param store what {@code connect} has returned
-     * @deprecated implement {@link RecordStore#features}
-     */
-    @Deprecated
-    protected void configure(
-            RecordStoreProvider.Builder builder,
-            ProviderTraits declared,
-            RecordStore store,
-            ProviderSettings settings) {}
-
-    /**
-     * Is told of the provider before anybody uses it. The default does nothing.
-     *
-     * @param store what {@code connect} has returned
-     * @deprecated report capabilities to the context of {@link #connect(ProviderSettings, ProviderContext)}
-     */
-    @Deprecated
-    protected void opened(RecordStoreProvider provider, RecordStore store) {}
 
     @Override
     public final String scheme() {

@@ -12,7 +12,6 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
-import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.testing.ManualClock;
 import java.io.IOException;
@@ -107,34 +106,5 @@ class RecordStoreFactoryTest {
         assertThatThrownBy(() -> factory.create(ProviderSettings.parse("test:"), ProviderContext.system()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("does not implement connect");
-    }
-
-    @Test
-    @SuppressWarnings("deprecation") // they must keep working
-    void theFormerHooksStillChangeTheProvider() {
-        RecordStoreFactory factory = new RecordStoreFactory("test", Capability.SURVIVES_RESTART) {
-            @Override
-            public RecordStore connect(ProviderSettings settings) {
-                return store;
-            }
-
-            @Override
-            protected void configure(
-                    RecordStoreProvider.Builder builder,
-                    ProviderTraits declared,
-                    RecordStore connected,
-                    ProviderSettings settings) {
-                builder.traits(declared.withPollInterval(Duration.ofMillis(7)));
-            }
-
-            @Override
-            protected void opened(RecordStoreProvider provider, RecordStore connected) {
-                provider.withdraw(Capability.SURVIVES_RESTART, "no log");
-            }
-        };
-        try (WriteLeaseProvider provider = factory.create(ProviderSettings.parse("test:"), ProviderContext.system())) {
-            assertThat(provider.traits().pollInterval()).hasMillis(7);
-            assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_RESTART);
-        }
     }
 }

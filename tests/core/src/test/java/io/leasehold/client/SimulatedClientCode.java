@@ -17,7 +17,6 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** Gives the simulation what is private to this package. It is loaded once for each build that takes part. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 public final class SimulatedClientCode implements ClientCode {
 
     @Override
@@ -25,7 +24,7 @@ public final class SimulatedClientCode implements ClientCode {
         return new EngineBuilder().random(random);
     }
 
-    /** Does for the client of an old store what {@code movingTo} does. Only for builds from the fourth release on. */
+    /** Does for the client of an old store what {@code movingTo} does. */
     public static LeaseClient.Builder beforeFenced(LeaseClient.Builder builder, Runnable task) {
         ((EngineBuilder) builder).beforeFenced = task;
         return builder;
@@ -34,9 +33,7 @@ public final class SimulatedClientCode implements ClientCode {
     @Override
     public LeaseProvider provider(
             RecordStore store, ProviderContext context, ProviderTraits traits, boolean createsFirst) {
-        RecordStoreProvider.Builder builder =
-                RecordStoreProvider.over(store, context).traits(traits);
-        return (createsFirst ? builder.createFirst() : builder).build();
+        return provider(store, context, traits, features(createsFirst));
     }
 
     @Override
@@ -47,13 +44,22 @@ public final class SimulatedClientCode implements ClientCode {
             boolean createsFirst,
             int requests,
             BiConsumer<CompletableFuture<Void>, Duration> await) {
-        StoreFeatures.Builder features =
-                StoreFeatures.builder().maxConcurrentRequests(requests).repeatAfter(error -> false);
         ((EngineBuilder) client).blocking = await::accept;
-        client.provider(context -> RecordStoreProvider.over(store, context)
-                .features((createsFirst ? features.createFirst() : features).build())
+        client.provider(context ->
+                provider(store, context, traits, features(createsFirst).maxConcurrentRequests(requests)));
+    }
+
+    private static LeaseProvider provider(
+            RecordStore store, ProviderContext context, ProviderTraits traits, StoreFeatures.Builder features) {
+        return RecordStoreProvider.over(store, context)
+                .features(features.build())
                 .traits(traits)
-                .build());
+                .build();
+    }
+
+    private static StoreFeatures.Builder features(boolean createsFirst) {
+        StoreFeatures.Builder features = StoreFeatures.builder().oneServer(true).repeatAfter(error -> false);
+        return createsFirst ? features.createFirst() : features;
     }
 
     @Override

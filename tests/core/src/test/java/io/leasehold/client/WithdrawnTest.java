@@ -11,6 +11,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.testing.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +22,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a provider has withdrawn is not used any more (rule 14.2), and the reads of sessions keep to their limit. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class WithdrawnTest {
 
     private final ManualClock clock = new ManualClock();
@@ -88,8 +88,11 @@ class WithdrawnTest {
     @ParameterizedTest
     @CsvSource({"0, true", "1, false"})
     void aSessionNoticesADeletedRecordUnlessItMayNotRead(int checksPerSecond, boolean isHeld) throws Exception {
-        try (LeaseClient client =
-                client(builder.maxChecksPerSecond(checksPerSecond).build())) {
+        StoreFeatures features = StoreFeatures.builder()
+                .capabilities(Capability.FORGETS_KEYS)
+                .maxChecksPerSecond(checksPerSecond)
+                .build();
+        try (LeaseClient client = client(builder.features(features).build())) {
             List<Lease> leases = hold(client);
             clock.advance(Duration.ofSeconds(10));
             assertThat(store.delete("k0", stored("k0").version(), Duration.ZERO))

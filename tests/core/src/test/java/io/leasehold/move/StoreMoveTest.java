@@ -194,7 +194,6 @@ class StoreMoveTest {
                     .isInstanceOf(UnsafeBackendException.class)
                     .hasMessageContaining("has closed it");
         }
-        // as earlier releases ask
         assertThatThrownBy(() -> idle.tryAcquire(spec("new").term(1))).isInstanceOf(LeaseFencedException.class);
         assertThat(early.tryAcquire(spec("used"))).isPresent();
         assertThatThrownBy(StoreMove.between(only(first), only(store()))::begin)

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** Workers with a task for each partition, on real threads. */
 @Timeout(120)
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class PartitionTasksTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** Callers that wait for a permit without a thread. */
 @Timeout(120)
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class PermitsInBackgroundTest {
 
     private static final Duration LONG = Duration.ofSeconds(100);

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** What the simulation cannot show of the recipes: real threads, interrupts, closing, and their errors. */
 @Timeout(120)
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class RecipesOnThreadsTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class AcquireTest {
 
     private static final Duration MILLI = Duration.ofMillis(1);
@@ -217,9 +216,8 @@ class AcquireTest {
     @Test
     void aGoneHolderIsTakenOverAtOnceAndAnUnprovenOneIsNot() throws Exception {
         FixedWitness gone = new FixedWitness("process-a", "process-a");
-        RecordStoreProvider a = bench.builder().witness(gone).build();
-        RecordStoreProvider b = bench.builder()
-                .witness(new FixedWitness("process-b", "process-a"))
+        RecordStoreProvider a = bench.builder(with -> with.witness(gone)).build();
+        RecordStoreProvider b = bench.builder(with -> with.witness(new FixedWitness("process-b", "process-a")))
                 .build();
         bench.grant(a, "a");
         assertThat(bench.record().orElseThrow().process()).contains("process-a");
@@ -231,10 +229,9 @@ class AcquireTest {
 
     @Test
     void theRestOfAMinimumHoldOutlastsItsProcess() throws Exception {
-        RecordStoreProvider a =
-                bench.builder().witness(new FixedWitness("process-a", "")).build();
-        RecordStoreProvider b = bench.builder()
-                .witness(new FixedWitness("process-b", "process-a"))
+        RecordStoreProvider a = bench.builder(with -> with.witness(new FixedWitness("process-a", "")))
+                .build();
+        RecordStoreProvider b = bench.builder(with -> with.witness(new FixedWitness("process-b", "process-a")))
                 .build();
         try (LeaseClient client =
                 LeaseClient.builder().provider(a).clock(bench.clock).open()) {
@@ -247,8 +244,8 @@ class AcquireTest {
 
     @Test
     void theProcessStaysInTheRecordAcrossBeats() throws Exception {
-        RecordStoreProvider a =
-                bench.builder().witness(new FixedWitness("process-a", "")).build();
+        RecordStoreProvider a = bench.builder(with -> with.witness(new FixedWitness("process-a", "")))
+                .build();
         LeaseGuard guard = bench.grant(a, "a");
         bench.beat(a, guard);
         assertThat(bench.record().orElseThrow().process()).contains("process-a");

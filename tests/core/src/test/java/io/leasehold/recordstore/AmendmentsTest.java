@@ -38,7 +38,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** What model checking added to the protocol, by number of the amendment. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class AmendmentsTest {
 
     private static final RevokeOrder ORDER = new RevokeOrder("op", "maintenance", Urgency.AFTER_TTL);
@@ -202,7 +201,7 @@ class AmendmentsTest {
                     key, Map.entry(mark, now), (old, seen) -> old.getKey().equals(mark) ? old : seen);
             return Duration.ofNanos(now - first.getValue());
         };
-        return bench.builder().observations(kept).build();
+        return bench.builder(with -> with.observations(kept)).build();
     }
 
     @Test

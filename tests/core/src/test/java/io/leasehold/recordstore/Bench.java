@@ -21,9 +21,9 @@ import io.leasehold.testing.ManualClock;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** One store, one manual clock, and providers over it, each standing for a process. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 final class Bench {
 
     static final Duration TTL = Duration.ofSeconds(10);
@@ -42,6 +42,11 @@ final class Bench {
     RecordStoreProvider.Builder builder() {
         ProviderContext context = ProviderContext.of(clock, clock.newScheduler("test"));
         return RecordStoreProvider.over(store, context).traits(ProviderTraits.of(Duration.ofMillis(1)));
+    }
+
+    RecordStoreProvider.Builder builder(UnaryOperator<StoreFeatures.Builder> features) {
+        StoreFeatures.Builder plain = StoreFeatures.builder().repeatAfter(error -> false);
+        return builder().features(features.apply(plain).build()).traits(ProviderTraits.of(Duration.ofMillis(1)));
     }
 
     static AcquireRequest request(String holder, long seenGeneration) {

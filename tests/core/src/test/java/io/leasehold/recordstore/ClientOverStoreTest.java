@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** The client engine over this provider, mostly on the machine's own clock. */
 @Timeout(180)
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class ClientOverStoreTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

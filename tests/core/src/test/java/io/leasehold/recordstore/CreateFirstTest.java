@@ -21,7 +21,6 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A store that tells what a refused write met: a key not seen before is created before it is read. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class CreateFirstTest {
 
     private final Bench bench = new Bench();
@@ -32,13 +31,13 @@ class CreateFirstTest {
     }
 
     private RecordStoreProvider creating(String incarnation) {
-        return bench.builder().createFirst().incarnation(incarnation).build();
+        return bench.builder(with -> with.createFirst().serverEpoch(incarnation))
+                .build();
     }
 
     /** As all our stores that create first. Others read the lowest term before they write. */
     private RecordStoreProvider forgetting() {
-        return bench.builder()
-                .createFirst()
+        return bench.builder(StoreFeatures.Builder::createFirst)
                 .traits(ProviderTraits.of(Duration.ofMillis(1), Capability.FORGETS_KEYS))
                 .build();
     }

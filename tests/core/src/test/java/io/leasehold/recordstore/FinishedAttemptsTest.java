@@ -17,7 +17,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A provider keeps nothing of an attempt that no record names, however it has ended. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class FinishedAttemptsTest {
 
     private static final LeaseSpec SPEC = LeaseSpec.of(Bench.KEY);
@@ -33,8 +32,11 @@ class FinishedAttemptsTest {
 
     private RecordStoreProvider provider() {
         return RecordStoreProvider.over(store, ProviderContext.system())
+                .features(StoreFeatures.builder()
+                        .createFirst()
+                        .repeatAfter(error -> false)
+                        .build())
                 .traits(ProviderTraits.of(Duration.ofMillis(50)))
-                .createFirst()
                 .build();
     }
 

@@ -20,7 +20,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** A waiter over a store whose watches carry the value. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class FollowerTest {
 
     private final Bench bench = new Bench();

@@ -25,7 +25,6 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Records that are deleted, and what a key costs that may have had one. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class ForgetTest {
 
     private static final Duration IDLE = Duration.ofDays(30);

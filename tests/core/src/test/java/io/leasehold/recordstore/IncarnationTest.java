@@ -16,7 +16,6 @@ import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import org.junit.jupiter.api.Test;
 
 /** A store that was restored from a copy lacks grants, and calls itself by another name (rule 3.4). */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class IncarnationTest {
 
     private final Bench bench = new Bench();
@@ -24,7 +23,7 @@ class IncarnationTest {
     private final RecordStoreProvider after = living("second");
 
     private RecordStoreProvider living(String incarnation) {
-        return bench.builder().incarnation(incarnation).build();
+        return bench.builder(with -> with.serverEpoch(incarnation)).build();
     }
 
     private LeaseGuard releasedBefore() throws InterruptedException {

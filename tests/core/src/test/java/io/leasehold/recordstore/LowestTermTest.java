@@ -28,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The term that an operator publishes for the whole store. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class LowestTermTest {
 
     private static final Duration IDLE = Duration.ofDays(30);

@@ -27,7 +27,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new key for each piece of work: what it costs, and what stays of it. */
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class OrderKeysTest {
 
     private static final Duration SWEEP = Duration.ofSeconds(10);

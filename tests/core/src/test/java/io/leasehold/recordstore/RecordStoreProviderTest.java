@@ -36,7 +36,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@SuppressWarnings("deprecation") // the released setters of RecordStoreProvider.Builder
 class RecordStoreProviderTest {
 
     private final Bench bench = new Bench();
@@ -148,9 +147,8 @@ class RecordStoreProviderTest {
                 .containsExactly(Capability.FAIR_QUEUE, Capability.CLOCK_FREE_EXPIRY, Capability.BATCHED_HEARTBEATS);
         ProviderTraits own = ProviderTraits.of(Duration.ofSeconds(1), Capability.SURVIVES_RESTART)
                 .withWaiting(Duration.ofSeconds(2), Duration.ofSeconds(3), 9);
-        ProviderTraits traits = bench.builder()
+        ProviderTraits traits = bench.builder(with -> with.witness(new AcquireTest.FixedWitness("me", "")))
                 .traits(own)
-                .witness(new AcquireTest.FixedWitness("me", ""))
                 .build()
                 .traits();
         assertThat(traits.capabilities())
@@ -177,7 +175,8 @@ class RecordStoreProviderTest {
                 return false;
             }
         };
-        ProviderTraits traits = bench.builder().witness(blind).build().traits();
+        ProviderTraits traits =
+                bench.builder(with -> with.witness(blind)).build().traits();
         assertThat(traits.withdrawn()).containsKey(Capability.INSTANT_TAKEOVER);
     }
 

@@ -58,7 +58,7 @@ final class Application {
         if ((number + 1) % scenario.plainOneIn != 0) {
             chosen = chosen.shortLived();
         }
-        if (scenario.atMostFor > 0 && !world.hasReleasedClients()) {
+        if (scenario.atMostFor > 0) {
             chosen = chosen.atMostFor(VirtualTime.seconds(scenario.atMostFor));
         }
         if (!scenario.variesSpecs) {

@@ -13,12 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /**
@@ -29,26 +26,18 @@ final class Builds {
 
     static final ClientCode TODAY = new SimulatedClientCode();
 
-    static final String FIRST_RELEASE = "1a1d4582";
-    static final String SECOND_RELEASE = "d1fec402";
-    static final String THIRD_RELEASE = "3ab54918";
-
     private static final Path REPOSITORY = Path.of("../..");
-    private static final String SOURCES = "api/src/main/java/io/leasehold/";
+    private static final Path PREVIOUS_RELEASE =
+            REPOSITORY.resolve("tests/compatibility/src/test/resources/baseline/commit");
+    private static final String SOURCES = "/src/main/java/io/leasehold/";
+    private static final String CLIENT = "api" + SOURCES;
+    private static final String PROTOCOL = "record-store" + SOURCES;
 
     /** The classes that each build has for itself. */
     private static final Pattern OWN = Pattern.compile(
             "io\\.leasehold\\.(client\\..*|internal\\.move\\..*|recordstore\\.(?!RecordStore\\b)[A-Z].*|spi\\.(LeaseRules|QueueRules).*)");
 
     private static final Pattern RECIPES = Pattern.compile("io\\.leasehold\\.recipe\\..*");
-
-    private static final Set<ClientCode> OF_FIRST_RELEASE = ConcurrentHashMap.newKeySet();
-
-    private static final Set<ClientCode> BEFORE_THIRD_RELEASE = ConcurrentHashMap.newKeySet();
-
-    private static final Set<ClientCode> BEFORE_FOURTH_RELEASE = ConcurrentHashMap.newKeySet();
-
-    private static final Set<RecipeCode> OF_THIRD_RELEASE = ConcurrentHashMap.newKeySet();
 
     private Builds() {}
 
@@ -65,7 +54,8 @@ final class Builds {
     }
 
     static String mutatedSource(String file, String right, String wrong) throws IOException {
-        String source = Files.readString(REPOSITORY.resolve(SOURCES + file));
+        String source =
+                Files.readString(REPOSITORY.resolve((file.startsWith("recordstore/") ? PROTOCOL : CLIENT) + file));
         Pattern passage = Pattern.compile(Pattern.compile("\\w+|\\S")
                 .matcher(right)
                 .results()
@@ -77,68 +67,35 @@ final class Builds {
         return passage.matcher(source).replaceFirst(Matcher.quoteReplacement(wrong));
     }
 
-    /** The released commits, oldest first. */
-    static List<String> releases() throws IOException {
-        return Files.readAllLines(REPOSITORY.resolve("tests/compatibility/src/test/resources/baseline/commits"));
+    /** The client and the protocol of the previous release, whose commit the clone must have. */
+    static ClientCode released(Path directory) throws IOException, InterruptedException {
+        return load(checkOut(OWN, directory), directory);
     }
 
-    /** The code of a commit, which the clone must have. */
-    static ClientCode released(String commit, Path directory) throws IOException, InterruptedException {
-        ClientCode code = load(checkOut(commit, OWN, directory), directory);
-        if (Stream.of(FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE).anyMatch(commit::startsWith)) {
-            BEFORE_FOURTH_RELEASE.add(code);
-        }
-        if (commit.startsWith(FIRST_RELEASE) || commit.startsWith(SECOND_RELEASE)) {
-            BEFORE_THIRD_RELEASE.add(code);
-        }
-        if (commit.startsWith(FIRST_RELEASE)) {
-            OF_FIRST_RELEASE.add(code);
-        }
-        return code;
+    /** The recipes of the previous release, for today's client. */
+    static RecipeCode releasedRecipes(Path directory) throws IOException, InterruptedException {
+        return load(checkOut(RECIPES, directory), directory, RECIPES, SimulatedRecipes.class, RecipeCode.class);
     }
 
-    /** The recipes of a commit, for today's client. */
-    static RecipeCode releasedRecipes(String commit, Path directory) throws IOException, InterruptedException {
-        List<Path> sources = checkOut(commit, RECIPES, directory);
-        RecipeCode code = load(sources, directory, RECIPES, SimulatedRecipes.class, RecipeCode.class);
-        if (commit.startsWith(THIRD_RELEASE)) {
-            OF_THIRD_RELEASE.add(code);
-        }
-        return code;
-    }
-
-    private static List<Path> checkOut(String commit, Pattern classes, Path directory)
-            throws IOException, InterruptedException {
+    private static List<Path> checkOut(Pattern classes, Path directory) throws IOException, InterruptedException {
         assumeTrue(Files.exists(REPOSITORY.resolve(".git")), "needs the Git history, which a source archive lacks");
+        String commit = Files.readString(PREVIOUS_RELEASE).strip();
         List<Path> files = new ArrayList<>();
-        for (String path :
-                git("ls-tree", "-r", "--name-only", commit, SOURCES).lines().toList()) {
-            String file = path.substring(SOURCES.length());
+        for (String path : git("ls-tree", "-r", "--name-only", commit, CLIENT, PROTOCOL)
+                .lines()
+                .toList()) {
+            String file = path.substring(path.indexOf(SOURCES) + SOURCES.length());
             String name = "io.leasehold." + file.replace(".java", "").replace('/', '.');
             if (classes.matcher(name).matches() && !file.endsWith("package-info.java")) {
-                files.add(write(directory, file, git("show", commit + ":" + path)));
+                files.add(write(directory, file, forTodaysApi(git("show", commit + ":" + path))));
             }
         }
         return files;
     }
 
-    /** The worlds excuse the known faults of that release. Later releases must pass all checks. */
-    static boolean isFirstRelease(ClientCode code) {
-        return OF_FIRST_RELEASE.contains(code);
-    }
-
-    /** Those clients neither queue their calls nor know a first grant in steps. */
-    static boolean isBeforeFourthRelease(ClientCode code) {
-        return BEFORE_FOURTH_RELEASE.contains(code);
-    }
-
-    static boolean isBeforeThirdRelease(ClientCode code) {
-        return BEFORE_THIRD_RELEASE.contains(code);
-    }
-
-    /** After a pause, a worker of the third release can call {@code onAssigned} with a lost lease, whoever runs beside it. */
-    static boolean assignsLostPartitions(RecipeCode code) {
-        return OF_THIRD_RELEASE.contains(code);
+    /** The previous release is compiled against today's public types, so its sources lose what those no longer have. */
+    private static String forTodaysApi(String source) {
+        return source.replace(" || store.hasOneLife()", "");
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

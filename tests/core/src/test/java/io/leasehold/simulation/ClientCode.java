@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** The production code that a process runs: today's, a mutant of it, or that of a release. {@link Builds} loads the last two. */
+/** The production code that a process runs: today's, a mutant of it, or that of the previous release. {@link Builds} loads the last two. */
 public interface ClientCode {
 
     /** A builder of a client that draws its lease ids and its jitter from {@code random}. */
@@ -19,7 +19,7 @@ public interface ClientCode {
 
     LeaseProvider provider(RecordStore store, ProviderContext context, ProviderTraits traits, boolean createsFirst);
 
-    /** Gives the client a provider that declares so many requests at once, and lets its calls wait in virtual time. The first three releases cannot do that. */
+    /** Gives the client a provider that declares so many requests at once, and lets its calls wait in virtual time. */
     void limit(
             LeaseClient.Builder client,
             RecordStore store,

@@ -30,15 +30,14 @@ final class Connection implements RecordStore {
     private final Scenario scenario;
     private final Machine machine;
     private final ServerLife life;
-    private final boolean canCreate;
+
     private final List<Watch> watches = new ArrayList<>();
     private final Deque<CompletableFuture<Void>> waitingForConnection = new ArrayDeque<>();
     private int freeConnections = Integer.MAX_VALUE;
     private long highestVersion = 1;
     private int stepsBack;
 
-    Connection(World world, Machine machine, boolean isBeforeFourthRelease) {
-        this.canCreate = world.scenario.canCreate && !(isBeforeFourthRelease && world.scenario.createsInSteps);
+    Connection(World world, Machine machine) {
         this.world = world;
         this.server = world.server;
         this.scenario = world.scenario;
@@ -80,7 +79,7 @@ final class Connection implements RecordStore {
 
     @Override
     public boolean canCreate(String key) {
-        return canCreate;
+        return scenario.canCreate;
     }
 
     @Override
@@ -273,12 +272,6 @@ final class Connection implements RecordStore {
     @Override
     public Life life(String key) {
         return scenario.hasEpochs ? life.now() : Life.ENDLESS;
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // earlier builds know only this method
-    public boolean hasOneLife() {
-        return true;
     }
 
     @Override

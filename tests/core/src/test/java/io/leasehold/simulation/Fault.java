@@ -57,11 +57,7 @@ enum Fault {
                 restart(
                         world,
                         world.scenario.hasEpochs && !world.server.isClockBehind() ? ttl * chance.among(0.01, 0.3) : 0);
-            case DELETE_SESSIONS -> {
-                if (!world.isMixed()) { // clients of 1a1d4582 take a missing session for a dead one
-                    world.server.keys(LeaseAdmin.SESSIONS).forEach(world.server::deleteByHand);
-                }
-            }
+            case DELETE_SESSIONS -> world.server.keys(LeaseAdmin.SESSIONS).forEach(world.server::deleteByHand);
             case STORM -> storm(world);
         }
     }
@@ -80,8 +76,8 @@ enum Fault {
 
     private static void restart(World world, double lost) {
         double down = world.scenario.ttl * world.chance.among(0.01, 0.2, 1);
-        // clients of 1a1d4582 do not know the start, and the SQL store gives no token ahead of the clock
-        boolean keepsEpoch = lost > 0 && !world.isMixed() && world.server.leadOfTokens() < down && world.chance.of(0.5);
+        // the SQL store gives no token ahead of the clock
+        boolean keepsEpoch = lost > 0 && world.server.leadOfTokens() < down && world.chance.of(0.5);
         (keepsEpoch ? world.server.recover(down, lost) : world.server.restart(down, lost))
                 .forEach(world.safety::wentBack);
         if (keepsEpoch) {

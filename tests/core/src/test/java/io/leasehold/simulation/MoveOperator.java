@@ -144,10 +144,8 @@ final class MoveOperator {
         }
     }
 
-    /** The third release does not start with both stores after an abort. */
     private MoveApplication instance(List<World> stores) {
-        ClientCode code = chance.among(builds);
-        return new MoveApplication(moves, code, stores, Builds.isBeforeFourthRelease(code) && stores.size() > 1);
+        return new MoveApplication(moves, chance.among(builds), stores, false);
     }
 
     private void reach(Phase wanted, World from, World to, Command command) {

@@ -69,37 +69,30 @@ final class MoveProcess {
         try {
             ClassLoader build = code.getClass().getClassLoader();
             Class<?> store = build.loadClass(Store.class.getName());
-            if (!Builds.isBeforeFourthRelease(code)) {
-                Method beforeFenced = build.loadClass(SimulatedClientCode.class.getName())
-                        .getMethod("beforeFenced", LeaseClient.Builder.class, Runnable.class);
-                Function<Runnable, Object> opener = task ->
-                        unwrapped(() -> store.getConstructors()[0].newInstance("the old store", part(old, builder ->
-                                (LeaseClient.Builder) unwrapped(() -> beforeFenced.invoke(null, builder, task)))));
-                return (LeaseClient) build.loadClass(MovingClient.class.getName())
-                        .getMethod(
-                                "open",
-                                Function.class,
-                                String.class,
-                                store,
-                                Supplier.class,
-                                Optional.class,
-                                List.class,
-                                boolean.class)
-                        .invoke(
-                                null,
-                                opener,
-                                moves.addressOf(old),
-                                store.getConstructors()[0].newInstance("the new store", open(next)),
-                                holder,
-                                callbacks,
-                                List.of(),
-                                true);
-            }
-            Object ofOld = store.getConstructors()[0].newInstance("the old store", open(old));
-            Object ofNew = store.getConstructors()[0].newInstance("the new store", open(next));
+            Method beforeFenced = build.loadClass(SimulatedClientCode.class.getName())
+                    .getMethod("beforeFenced", LeaseClient.Builder.class, Runnable.class);
+            Function<Runnable, Object> opener =
+                    task -> unwrapped(() -> store.getConstructors()[0].newInstance("the old store", part(old, builder ->
+                            (LeaseClient.Builder) unwrapped(() -> beforeFenced.invoke(null, builder, task)))));
             return (LeaseClient) build.loadClass(MovingClient.class.getName())
-                    .getMethod("open", Supplier.class, store, HolderId.class, Optional.class, List.class, boolean.class)
-                    .invoke(null, (Supplier<Object>) () -> ofOld, ofNew, holder.get(), callbacks, List.of(), true);
+                    .getMethod(
+                            "open",
+                            Function.class,
+                            String.class,
+                            store,
+                            Supplier.class,
+                            Optional.class,
+                            List.class,
+                            boolean.class)
+                    .invoke(
+                            null,
+                            opener,
+                            moves.addressOf(old),
+                            store.getConstructors()[0].newInstance("the new store", open(next)),
+                            holder,
+                            callbacks,
+                            List.of(),
+                            true);
         } catch (ReflectiveOperationException e) {
             throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e);
         }

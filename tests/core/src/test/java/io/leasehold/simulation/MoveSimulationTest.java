@@ -7,8 +7,6 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Plays moves in seeded worlds, with faults and an operator who slips. */
 @Tag("integration")
@@ -37,11 +35,10 @@ class MoveSimulationTest {
                 .containsKeys("aborts", "old stores gone", "moves back", "refusals of instances", "commands killed");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"3ab54918", "15f443de", "a97dba53", "bdfd2f8a", "63da64db", "2625ed0f"})
+    @Test
     @Tag("slow")
-    void releasedClientsMoveBesideNewOnes(String release, @TempDir Path directory) throws Exception {
-        play(50, List.of(Builds.TODAY, Builds.released(release, directory)));
+    void clientsOfThePreviousReleaseMoveBesideNewOnes(@TempDir Path directory) throws Exception {
+        play(50, List.of(Builds.TODAY, Builds.released(directory)));
     }
 
     @Test

@@ -25,12 +25,12 @@ final class Node {
         this.world = world;
         this.machine = machine;
         this.code = code;
-        this.connection = new Connection(world, machine, Builds.isBeforeFourthRelease(code));
+        this.connection = new Connection(world, machine);
         Scenario scenario = world.scenario;
         ProviderOpener opener =
                 context -> code.provider(connection, context, scenario.traits(), scenario.refusalsShowRecord);
         LeaseClient.Builder builder = settings.apply(code.client(world.chance.split()));
-        boolean isLimited = scenario.connections > 0 && !Builds.isBeforeFourthRelease(code);
+        boolean isLimited = scenario.connections > 0;
         if (isLimited) {
             connection.limitConnections();
         }
@@ -85,14 +85,5 @@ final class Node {
                         machine.switchOff();
                     }));
         }
-    }
-
-    /** In d1fec402, a caller that times out behind another one does not wait for the answer to that one. */
-    boolean sharesAnswers() {
-        return !Builds.isBeforeThirdRelease(code);
-    }
-
-    boolean isOfRelease() {
-        return Builds.isFirstRelease(code);
     }
 }

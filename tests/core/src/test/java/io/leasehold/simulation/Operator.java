@@ -37,9 +37,7 @@ final class Operator {
     void keepBusy() {
         node.machine.task(world.scenario.ttl * world.chance.between(0.05, 0.6), () -> {
             if (!world.applications.isEmpty()) {
-                // the cleanup of 1a1d4582 deletes a living session if its clock is ahead
-                boolean mayForget = world.scenario.forgetsKeys && !world.isMixed();
-                run(mayForget && world.chance.of(0.7) ? this::forget : this::list);
+                run(world.scenario.forgetsKeys && world.chance.of(0.7) ? this::forget : this::list);
                 keepBusy();
             }
         });
@@ -68,7 +66,7 @@ final class Operator {
 
     /** After a failover, the server may have lost it. */
     void repeatTerm() {
-        if (world.term() > 1 && world.scenario.raisesLowestTerm && !node.isOfRelease()) {
+        if (world.term() > 1 && world.scenario.raisesLowestTerm) {
             confirmedTerm = 1;
             disturb(this::raiseLowestTerm);
         } else if (world.term() > 1) {
@@ -91,7 +89,7 @@ final class Operator {
             throw unreadable;
         });
         confirmedTerm = Math.max(confirmedTerm, lowest);
-        if (!world.safety.wentBackSince(start) && !world.isMixed()) { // first grants of 1a1d4582 ignore it
+        if (!world.safety.wentBackSince(start)) {
             world.safety.demandTerm(lowest);
         }
     }

@@ -55,7 +55,7 @@ final class PartitionsUse implements RecipeWorld.Use {
     public void run(Participant worker) throws InterruptedException {
         RecipeCode code = recipes.anyCode();
         BiConsumer<Integer, Lease> onAssigned = (partition, lease) -> {
-            assigned(partitions.get(partition), new Work(worker, lease), code);
+            assigned(partitions.get(partition), new Work(worker, lease));
             if (code.equals(recipes.code)) {
                 requireLossIsTold(new Work(worker, lease));
             }
@@ -103,12 +103,11 @@ final class PartitionsUse implements RecipeWorld.Use {
                 .count();
     }
 
-    private void assigned(List<Work> atWork, Work next, RecipeCode code) {
+    private void assigned(List<Work> atWork, Work next) {
         assignments++;
         world.count("assignments");
-        boolean isKnownFault = Builds.assignsLostPartitions(code) && next.lease.state() == LeaseState.LOST;
         for (Work other : atWork) {
-            if (!isKnownFault && !other.worker.node.isGone() && other.lease.state() != LeaseState.LOST) {
+            if (!other.worker.node.isGone() && other.lease.state() != LeaseState.LOST) {
                 world.fail(Check.TWO_HOLDERS, "%s begins while %s is at work", next.lease, other.lease);
             }
         }

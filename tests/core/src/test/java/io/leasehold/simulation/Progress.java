@@ -123,10 +123,7 @@ final class Progress {
         if (now() - wait.since > 1.15 * (application.timeout + stay + 2.05) && !isDisturbed(application.node)) {
             world.fail(Check.TIMEOUT, "%s was refused after %.2f s", application.holder(), now() - wait.since);
         }
-        boolean isKnownFault = !application.node.sharesAnswers()
-                && error instanceof LeaseUnavailableException
-                && error.getMessage().contains("an earlier caller of this client");
-        if (error != null && !(error instanceof LeaseHeldByOtherException) && !isKnownFault) {
+        if (error != null && !(error instanceof LeaseHeldByOtherException)) {
             failed(application.node, error);
         }
     }

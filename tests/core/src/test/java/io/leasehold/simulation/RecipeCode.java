@@ -29,7 +29,6 @@ public interface RecipeCode {
 
     Acquire permits(LeaseClient client, LeaseSpec spec, int count);
 
-    /** Not in d1fec402. */
     Acquire changingPermits(LeaseClient client, LeaseSpec spec, int count, int formerCount);
 
     Group group(LeaseClient client, LeaseSpec spec);

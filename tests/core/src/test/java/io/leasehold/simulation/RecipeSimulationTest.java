@@ -7,7 +7,6 @@ import io.leasehold.simulation.RecipeWorld.Use;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Plays the recipes in seeded worlds with faults. Each control is a recipe with one mistake, which some seed must show. */
 @Tag("integration")
@@ -169,26 +167,8 @@ class RecipeSimulationTest {
     }
 
     @Test
-    void recipesOfTheLastReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
-        List<String> releases = Builds.releases();
-        requireSafeBeside(releases.get(releases.size() - 1), directory);
-    }
-
-    /** The first release had none of these recipes. */
-    static List<String> earlierReleases() throws IOException {
-        List<String> releases = Builds.releases();
-        return releases.subList(1, releases.size() - 1);
-    }
-
-    @ParameterizedTest
-    @MethodSource("earlierReleases")
-    @Tag("slow")
-    void recipesOfEarlierReleasesAreSafeBesideNewOnes(String commit, @TempDir Path directory) throws Exception {
-        requireSafeBeside(commit, directory);
-    }
-
-    private static void requireSafeBeside(String commit, Path directory) throws Exception {
-        Optional<RecipeCode> released = Optional.of(Builds.releasedRecipes(commit, directory));
+    void recipesOfThePreviousReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
+        Optional<RecipeCode> released = Optional.of(Builds.releasedRecipes(directory));
         for (Recipe recipe : EnumSet.complementOf(EnumSet.of(Recipe.SETS))) {
             Seeds seeds = Seeds.play(
                     FIRST_SEED,

@@ -88,13 +88,12 @@ final class Safety {
         holds.remove(lease.fence().leaseId());
     }
 
-    void happened(Node node, LeaseEvent event) {
+    void happened(LeaseEvent event) {
         if (event instanceof LeaseEvent.Extended extended) {
             Optional.ofNullable(holds.get(extended.fence().leaseId())).ifPresent(Hold::notePromise);
         } else if (event instanceof LeaseEvent.Released released) {
             holds.remove(released.fence().leaseId());
         } else if (event instanceof LeaseEvent.ReleaseAnswered answer
-                && !node.isOfRelease() // 1a1d4582 lets the release of a minimum hold overtake its acquire
                 && List.of("released", "not held").contains(answer.outcome())) {
             // a failover may have lost a release whose answer was still under way, or waited in a suspend
             if (world.time.now() > wentBackAt + (Network.LONGEST_DELAY + 2) * world.scenario.ttl) {
@@ -221,7 +220,7 @@ final class Safety {
 
     void deletedByHand(String key) {
         // no resource checks the token of the cleanup, and first grants of such a store do not depend on it
-        if (!world.scenario.numbersWrites || world.hasReleasedClients() || key.equals(LeaseAdmin.CLEANUP)) {
+        if (!world.scenario.numbersWrites || key.equals(LeaseAdmin.CLEANUP)) {
             deletedByHand.add(key);
         }
         wentBack(key);

@@ -1,6 +1,5 @@
 package io.leasehold.simulation;
 
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -22,7 +21,6 @@ final class Seeds {
     /** Describes each seed that has failed. */
     final SortedMap<Long, String> failed = new TreeMap<>();
 
-    final Map<Check, Integer> failuresByCheck = new EnumMap<>(Check.class);
     final Map<String, Long> counts = new TreeMap<>();
     private OptionalLong found = OptionalLong.empty();
 
@@ -72,7 +70,6 @@ final class Seeds {
     private synchronized boolean add(long seed, World world, boolean isLast) {
         world.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
         counts.merge("requests", world.server.requests, Long::sum);
-        world.failures.keySet().forEach(check -> failuresByCheck.merge(check, 1, Integer::sum));
         if (!world.failures.isEmpty()) {
             failed.put(seed, world.failures + " in " + world.scenario);
         }

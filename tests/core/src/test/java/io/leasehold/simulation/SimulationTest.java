@@ -53,6 +53,13 @@ class SimulationTest {
             Map.entry(Mutant.DEAD_WAITERS_KEEP_A_RECORD, 38),
             Map.entry(Mutant.SESSION_DROPS_LIVING_LEASES, 11));
 
+    /** Mutants that a certain check must catch, which proves that this check can fail. */
+    private static final Map<Mutant, Check> CAUGHT_BY = Map.of(
+            Mutant.CONTENDER_NEVER_TAKES_OVER, Check.IDLE,
+            Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, Check.SHORT_WINDOW,
+            Mutant.LOST_LEASE_FREED_AT_ONCE, Check.FREED_EARLY,
+            Mutant.SESSION_CHECKS_NO_RECORD, Check.UNNOTICED);
+
     /** The seeds that follow those of the longer test. */
     @Test
     void r15_1_aShortSimulationBreaksNoPromise() throws IOException {
@@ -173,28 +180,19 @@ class SimulationTest {
                 LIKELY_SEEDS.getOrDefault(mutant, 1),
                 MUTANT_SEEDS,
                 seed -> World.of(seed, List.of(code)).play(),
-                world -> !world.failures.isEmpty());
+                world -> CAUGHT_BY.containsKey(mutant)
+                        ? world.failures.containsKey(CAUGHT_BY.get(mutant))
+                        : !world.failures.isEmpty());
         assertThat(found).as("a seed that catches %s", mutant).isPresent();
         System.out.printf("%s: seed %d%n", mutant, found.getAsLong());
     }
 
-    @ParameterizedTest
-    @MethodSource("io.leasehold.simulation.Builds#releases")
-    @Tag("slow")
-    @Tag("upgrade")
-    void clientsOfEachReleaseAreSafeBesideNewOnes(String commit, @TempDir Path directory) throws Exception {
-        ClientCode old = Builds.released(commit, directory);
-        assertThat(Seeds.play(FIRST_SEED, SEEDS, List.of(old, Builds.TODAY)).failed)
-                .isEmpty();
-    }
-
-    /** The control for the checks of progress: that release has the faults that they were written for. */
     @Test
     @Tag("slow")
     @Tag("upgrade")
-    void theFirstReleaseAloneFails(@TempDir Path directory) throws Exception {
-        Seeds seeds = Seeds.play(1, 100, List.of(Builds.released(Builds.FIRST_RELEASE, directory)));
-        assertThat(seeds.failuresByCheck)
-                .containsKeys(Check.IDLE, Check.SHORT_WINDOW, Check.FREED_EARLY, Check.UNNOTICED);
+    void clientsOfThePreviousReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
+        ClientCode old = Builds.released(directory);
+        assertThat(Seeds.play(FIRST_SEED, SEEDS, List.of(old, Builds.TODAY)).failed)
+                .isEmpty();
     }
 }

@@ -105,7 +105,7 @@ final class World {
                     run(3 * scenario.expiry() + 5 * scenario.pause, 0);
                 }
             }
-            if (failures.isEmpty() && scenario.isRestored && !hasReleasedClients()) {
+            if (failures.isEmpty() && scenario.isRestored) {
                 backup.restore();
                 run(3 * scenario.expiry() + 5 * scenario.pause, 0);
             }
@@ -171,7 +171,7 @@ final class World {
             manyLeases.end();
         }
         checkSessions();
-        if (scenario.numbersWrites && !hasReleasedClients()) {
+        if (scenario.numbersWrites) {
             acquireAfterDeletionByHand();
         }
         time.pass(Duration.ofDays(2).toSeconds());
@@ -235,24 +235,14 @@ final class World {
         return new Node(this, new Machine(time, name, scenario.roundTrip, 1, 0), builder -> builder);
     }
 
-    /** Whether clients of the first release run beside others. */
-    boolean isMixed() {
-        return code.size() > 1 && hasReleasedClients();
-    }
-
-    /** They lack later options. */
-    boolean hasReleasedClients() {
-        return code.stream().anyMatch(Builds::isFirstRelease);
-    }
-
     /** The term of the applications' database. */
     long term() {
         return term;
     }
 
-    /** Whether some specs name no term and follow that of the store. The first two releases cannot do that. */
+    /** Whether some specs name no term and follow that of the store. */
     boolean followsLowestTerm() {
-        return scenario.raisesLowestTerm && code.stream().noneMatch(Builds::isBeforeThirdRelease);
+        return scenario.raisesLowestTerm;
     }
 
     /** Where the store's term is followed, every other application names none. */
@@ -298,8 +288,7 @@ final class World {
                     + after.map(record -> record.generation() + " " + new TreeMap<>(record.attributes()))
                             .orElse("deleted"));
         }
-        after.filter(record ->
-                        !record.session().isEmpty() && !scenario.allowsSession(record.key()) && !hasReleasedClients())
+        after.filter(record -> !record.session().isEmpty() && !scenario.allowsSession(record.key()))
                 .ifPresent(
                         record -> fail(Check.RECORD, "%s names a session, which the store has refused", record.key()));
         safety.written(before, after);
@@ -332,7 +321,7 @@ final class World {
         trace(() -> "  " + node.machine.name + " " + event.getClass().getSimpleName()
                 + (event instanceof LeaseEvent.Refused refused ? " " + refused.outcome() : "")
                 + (event instanceof LeaseEvent.Lost lost ? " " + lost.reason() : ""));
-        safety.happened(node, event);
+        safety.happened(event);
         progress.happened(node, event);
     }
 
@@ -357,7 +346,7 @@ final class World {
     @SuppressWarnings("AnnotateFormatMethod") // why: the annotation is not on the class path of the tests
     void fail(Check check, String format, Object... values) {
         boolean isUnwinding = time.isOver() && check != Check.THROWN;
-        if (!isUnwinding && !failures.containsKey(check) && (!isMixed() || Check.SAFETY.contains(check))) {
+        if (!isUnwinding && !failures.containsKey(check)) {
             String what = String.format(format, values);
             failures.put(check, "at %.3f s: %s".formatted(time.now(), what));
             trace(() -> check + ": " + what);

@@ -12,8 +12,9 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
+import io.leasehold.ProviderSettings;
 import io.leasehold.StaleTokenException;
-import io.leasehold.local.LocalLeases;
+import io.leasehold.local.LocalProviderFactory;
 import io.leasehold.testing.FlakyProvider;
 import io.leasehold.testing.ManualClock;
 import java.lang.management.ManagementFactory;
@@ -50,7 +51,7 @@ final class Drill implements AutoCloseable {
     private static final int ORDERS = 12;
 
     private final ManualClock clock = new ManualClock();
-    private final LocalLeases store = LocalLeases.using(UUID.randomUUID().toString());
+    private final ProviderSettings store = ProviderSettings.parse("local:" + UUID.randomUUID());
     private final DrillWork work = new DrillWork();
     private final Set<Thread> earlierThreads = Thread.getAllStackTraces().keySet();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -364,7 +365,8 @@ final class Drill implements AutoCloseable {
 
     private Node start() throws Exception {
         String name = "instance-" + ++started;
-        FlakyProvider network = new FlakyProvider(store.open(ProviderContext.of(clock, clock.newScheduler(name))));
+        FlakyProvider network = new FlakyProvider(
+                new LocalProviderFactory().create(store, ProviderContext.of(clock, clock.newScheduler(name))));
         LeaseClient leases = LeaseClient.builder()
                 .provider(network)
                 .clock(clock)

@@ -15,13 +15,16 @@ class GatePruningConfiguration {
     /** It has no condition, because Spring's conditions do not see a list in YAML. Without prefixes it does nothing. */
     @Bean
     GatePruner leaseholdGatePruner(
-            LeaseholdLimits limits, ObjectProvider<LeaseClient> client, ListableBeanFactory beans) {
-        List<String> prefixes = limits.gatePrunePrefixes();
+            LeaseholdProperties properties, ObjectProvider<LeaseClient> client, ListableBeanFactory beans) {
+        List<String> prefixes = properties.gatePrunePrefixes();
         if (!prefixes.isEmpty() && !PropertiesCheck.hasGate(beans)) {
             throw new IllegalStateException(
                     "leasehold.gate-prune-prefixes is set, but there is no gate to prune; set leasehold.fenced-transactions=true");
         }
         return new GatePruner(
-                prefixes, limits.gatePruneInterval(), client::getObject, () -> beans.getBeansOfType(DataSource.class));
+                prefixes,
+                properties.gatePruneInterval(),
+                client::getObject,
+                () -> beans.getBeansOfType(DataSource.class));
     }
 }

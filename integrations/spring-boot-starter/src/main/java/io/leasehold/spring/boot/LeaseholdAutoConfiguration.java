@@ -28,7 +28,7 @@ import org.springframework.core.env.Environment;
 
 /** Opens a {@link LeaseClient} and makes {@link io.leasehold.spring.Leased} work. */
 @AutoConfiguration
-@EnableConfigurationProperties({LeaseholdProperties.class, LeaseholdLimits.class})
+@EnableConfigurationProperties(LeaseholdProperties.class)
 @Import({
     Migrations.class,
     FencedTransactionsConfiguration.class,
@@ -89,7 +89,6 @@ public class LeaseholdAutoConfiguration {
     @ConditionalOnMissingBean
     LeaseClient leaseClient(
             LeaseholdProperties properties,
-            LeaseholdLimits limits,
             Environment environment,
             ObjectProvider<LeaseListener> listeners,
             ObjectProvider<ObservationRegistry> observations,
@@ -97,8 +96,8 @@ public class LeaseholdAutoConfiguration {
         LeaseClient.Builder builder = LeaseClient.builder()
                 .require(properties.require().toArray(Capability[]::new))
                 .retention(properties.retention())
-                .shareHeartbeatsFrom(limits.shareHeartbeatsFrom())
-                .localTurns(limits.localTurns())
+                .shareHeartbeatsFrom(properties.shareHeartbeatsFrom())
+                .localTurns(properties.localTurns())
                 .keepLeasesAtShutdown()
                 .connectInBackground(FIRST_CONNECTION);
         if (properties.holder() != null) {
@@ -106,11 +105,11 @@ public class LeaseholdAutoConfiguration {
         }
         listeners.orderedStream().forEach(builder::listener);
         ObservationRegistry registry = observations.getIfUnique();
-        LeaseClient client = new StoreChoice(properties, limits, environment, beans).open(builder);
+        LeaseClient client = new StoreChoice(properties, environment, beans).open(builder);
         if (registry == null) {
             return client;
         }
-        return limits.groupShortLivedKeys()
+        return properties.groupShortLivedKeys()
                 ? new ObservedLeaseClient(client, registry)
                 : new ObservedLeaseClient(client, registry, KeyTags.firstKeys());
     }

@@ -17,8 +17,8 @@ class MetricsConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LeaseholdMetrics leaseholdMetrics(LeaseClient client, LeaseholdLimits limits) {
-        return limits.groupShortLivedKeys()
+    LeaseholdMetrics leaseholdMetrics(LeaseClient client, LeaseholdProperties properties) {
+        return properties.groupShortLivedKeys()
                 ? new LeaseholdMetrics(client)
                 : new LeaseholdMetrics(client, KeyTags.firstKeys());
     }

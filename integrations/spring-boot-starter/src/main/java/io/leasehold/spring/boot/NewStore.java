@@ -15,11 +15,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 
 /** Finds the store that the leases move to, and warns if its URI would mean another store once it is in {@code leasehold.uri}. */
-record NewStore(
-        LeaseholdProperties properties,
-        LeaseholdLimits limits,
-        Environment environment,
-        ConfigurableListableBeanFactory beans) {
+record NewStore(LeaseholdProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseholdAutoConfiguration.class);
 
@@ -39,18 +35,19 @@ record NewStore(
 
     /** Empty without a move. */
     Optional<Supplier<ProviderSettings.Builder>> source() {
-        Optional<String> uri = Optional.ofNullable(limits.movingTo()).filter(text -> !text.isBlank());
-        if (limits.movingToDatabase() && uri.isPresent()) {
+        Optional<String> uri = Optional.ofNullable(properties.movingTo()).filter(text -> !text.isBlank());
+        if (properties.movingToDatabase() && uri.isPresent()) {
             throw new LeaseSetupException(
                     "leasehold.moving-to and leasehold.moving-to-database both name the new store",
                     "Remove one of them.");
-        } else if (limits.movingToDatabase()) {
+        } else if (properties.movingToDatabase()) {
             return Optional.of(new ApplicationDatabase(beans, environment)
-                    .settings(limits.movingToSettings().keySet())
+                    .settings(properties.movingToSettings().keySet())
                     .orElseThrow(() -> new LeaseSetupException(
                             "leasehold.moving-to-database is set, but the URL of the application's database is not known",
                             "Set spring.datasource.url, or name the database in leasehold.moving-to.")));
-        } else if (uri.isEmpty() && (!limits.movingToSettings().isEmpty() || limits.movingToSslBundle() != null)) {
+        } else if (uri.isEmpty()
+                && (!properties.movingToSettings().isEmpty() || properties.movingToSslBundle() != null)) {
             // a forgotten namespace would put this instance into another store than those of step 2
             throw new LeaseSetupException(
                     "the new store of a move has settings, but leasehold.moving-to is not set",
@@ -66,9 +63,9 @@ record NewStore(
      * @param old empty if a bean opens the old store
      */
     void warnOfLastStep(Optional<ProviderSettings> old, ProviderSettings next) {
-        Map<String, String> inUri = limits.movingToDatabase()
+        Map<String, String> inUri = properties.movingToDatabase()
                 ? Map.of()
-                : ProviderSettings.parse(Objects.requireNonNull(limits.movingTo()))
+                : ProviderSettings.parse(Objects.requireNonNull(properties.movingTo()))
                         .others(List.of());
         for (String name : PLACES) {
             String ofOld = properties.settings().get(name);
@@ -84,7 +81,7 @@ record NewStore(
                             + shown(ofNew.get())
                             + ". If that line stays after the move, instances hold their keys in different stores",
                     "Remove the line when you deploy the new store alone. To be safe now, write the old value into leasehold.uri, or the new one into the URI of leasehold.moving-to.");
-            if (limits.movingToSettings().containsKey(name)) {
+            if (properties.movingToSettings().containsKey(name)) {
                 LOG.warn(mistake.getMessage()); // both values are meant, so leasehold.strict does not stop the start
             } else {
                 new ProbableMistakes(environment).report(mistake);

@@ -29,7 +29,6 @@ final class StarterHints implements RuntimeHintsRegistrar {
                 .forEach(type -> hints.reflection()
                         .registerTypeIfPresent(
                                 loader, type, MemberCategory.INVOKE_PUBLIC_METHODS, MemberCategory.DECLARED_FIELDS));
-        Stream.of(LeaseholdProperties.class, LeaseholdLimits.class)
-                .forEach(type -> hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS));
+        hints.reflection().registerType(LeaseholdProperties.class, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
 }

@@ -27,18 +27,14 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
 
 /** Opens the client on the store that the application has chosen, and refuses a choice that can never work. */
-record StoreChoice(
-        LeaseholdProperties properties,
-        LeaseholdLimits limits,
-        Environment environment,
-        ConfigurableListableBeanFactory beans) {
+record StoreChoice(LeaseholdProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
 
     LeaseClient open(LeaseClient.Builder builder) {
         Optional<ProviderOpener> opener = Optional.ofNullable(
                         beans.getBeanProvider(ProviderOpener.class).getIfAvailable())
                 .or(this::replacedDatabase);
 
-        if (limits.useSpringRedis() && (opener.isPresent() || properties.uri() != null)) {
+        if (properties.useSpringRedis() && (opener.isPresent() || properties.uri() != null)) {
             String other = opener.isPresent() ? "a ProviderOpener bean" : "leasehold.uri";
             new ProbableMistakes(environment)
                     .report(
@@ -103,7 +99,7 @@ record StoreChoice(
 
     private Optional<ApplicationDatabase> database() {
         return properties.uri() == null
-                        && !limits.useSpringRedis()
+                        && !properties.useSpringRedis()
                         && providerOf("jdbc").isPresent()
                 ? Optional.of(new ApplicationDatabase(beans, environment))
                 : Optional.empty();
@@ -142,7 +138,7 @@ record StoreChoice(
         if (uri != null) {
 
             source = () -> ProviderSettings.from(uri);
-        } else if (limits.useSpringRedis()) {
+        } else if (properties.useSpringRedis()) {
             ApplicationRedis redis = new ApplicationRedis(beans, environment);
             source = () -> redis.settings(overridden);
             bundle = bundle.or(
@@ -166,16 +162,16 @@ record StoreChoice(
     }
 
     private Optional<ProviderSettings> newStore(Optional<ProviderSettings> old) {
-        Optional<Supplier<SslBundle>> bundle = Optional.ofNullable(limits.movingToSslBundle())
+        Optional<Supplier<SslBundle>> bundle = Optional.ofNullable(properties.movingToSslBundle())
                 .map(name -> bundle("leasehold.moving-to-ssl-bundle", name));
-        NewStore store = new NewStore(properties, limits, environment, beans);
-        Optional<ProviderSettings> settings =
-                store.source().map(source -> complete(source, "moving-to-settings", limits.movingToSettings(), bundle));
+        NewStore store = new NewStore(properties, environment, beans);
+        Optional<ProviderSettings> settings = store.source()
+                .map(source -> complete(source, "moving-to-settings", properties.movingToSettings(), bundle));
         settings.ifPresent(next -> store.warnOfLastStep(old, next));
-        if (limits.movingToDatabase()) {
+        if (properties.movingToDatabase()) {
             List<Object> layers =
                     new ApplicationDatabase(beans, environment).layers().toList();
-            new PoolChoices(layers, settings.orElseThrow(), "moving-to-settings", limits.movingToSettings()).warn();
+            new PoolChoices(layers, settings.orElseThrow(), "moving-to-settings", properties.movingToSettings()).warn();
         }
         return settings;
     }

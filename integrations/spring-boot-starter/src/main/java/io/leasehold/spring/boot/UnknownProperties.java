@@ -32,8 +32,7 @@ final class UnknownProperties {
 
     private static final List<String> KNOWN = Stream.concat(
                     Stream.of("ssl.bundle"),
-                    Stream.of(LeaseholdProperties.class, LeaseholdLimits.class)
-                            .flatMap(type -> Stream.of(type.getRecordComponents()))
+                    Stream.of(LeaseholdProperties.class.getRecordComponents())
                             .map(component -> DataObjectPropertyName.toDashedForm(component.getName())))
             .toList();
 

@@ -145,7 +145,6 @@ class MoveTest {
                 Map.of("leasehold.uri", old, "leasehold.settings[" + name + "]", value, "leasehold.moving-to", next)));
         new NewStore(
                         binder.bindOrCreate("leasehold", LeaseholdProperties.class),
-                        binder.bindOrCreate("leasehold", LeaseholdLimits.class),
                         environment,
                         new DefaultListableBeanFactory())
                 .warnOfLastStep(Optional.of(ProviderSettings.parse(old)), ProviderSettings.parse(next));

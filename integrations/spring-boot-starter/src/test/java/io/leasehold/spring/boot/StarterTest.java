@@ -126,8 +126,7 @@ class StarterTest {
                 .run(context -> {
                     LeaseholdProperties properties = context.getBean(LeaseholdProperties.class);
                     assertThat(properties.ttl()).isEqualTo(Duration.ofMinutes(90));
-                    assertThat(context.getBean(LeaseholdLimits.class).atMostFor())
-                            .isEqualTo(Duration.ofMinutes(90));
+                    assertThat(properties.atMostFor()).isEqualTo(Duration.ofMinutes(90));
                     assertThat(properties.leases())
                             .containsValue(new LeaseholdProperties.KeyProperties(
                                     Duration.ofHours(36), Duration.ofMillis(500)));

@@ -20,7 +20,6 @@ import io.leasehold.ProviderSettings;
 import io.leasehold.Watch;
 import io.leasehold.raft.RaftEvent;
 import io.leasehold.raft.RaftGroup;
-import io.leasehold.raft.RaftLeases;
 import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.RaftProviderFactory;
 import io.leasehold.raft.member.internal.base.MemberSettings;
@@ -141,9 +140,7 @@ class RaftLeaseNodeTest {
         assertThat(node.isLeader()).isFalse();
         RaftLeaseNode again = start(members.get(0), members, Map.of());
         try (LeaseClient client = on(again);
-                LeaseClient remote = LeaseClient.builder()
-                        .provider(RaftLeases.using("raft://" + members.get(0).address()))
-                        .open()) {
+                LeaseClient remote = LeaseClient.open("raft://" + members.get(0).address())) {
             assertThat(grant(client, "orders").generation()).isEqualTo(2);
             assertThat(grant(remote, "orders").generation()).isEqualTo(3);
         }

@@ -5,7 +5,6 @@ import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.leasehold.raft.protocol.Letter;
 import io.leasehold.raft.protocol.MemberGrpc;
@@ -17,23 +16,16 @@ import org.jspecify.annotations.Nullable;
 /** Sends messages to one follower, which answers them in their order. One thread at a time uses it. After a failure, it is useless. */
 final class AppendSender {
 
-    private static final int UNDER_WAY_ON_A_STREAM = 4;
+    /** How many messages may be unanswered. */
+    static final int WINDOW = 4;
 
     private final ManagedChannel connection;
-    private final boolean isStream;
     private final Queue<CompletableFuture<Letter>> unanswered = new ConcurrentLinkedQueue<>();
     private volatile @Nullable ClientCall<Letter, Letter> call;
     private volatile @Nullable Status failure;
 
-    /** @param isStream false for members of 1a1d4582, which take one message per call */
-    AppendSender(ManagedChannel connection, boolean isStream) {
+    AppendSender(ManagedChannel connection) {
         this.connection = connection;
-        this.isStream = isStream;
-    }
-
-    /** How many messages may be unanswered. */
-    int window() {
-        return isStream ? UNDER_WAY_ON_A_STREAM : 1;
     }
 
     /** Does not block. A thread of the network completes the answer. */
@@ -41,24 +33,21 @@ final class AppendSender {
         CompletableFuture<Letter> answer = new CompletableFuture<>();
         unanswered.add(answer);
         ClientCall<Letter, Letter> used = call;
-        if (used == null || !isStream) {
-            used = start(isStream ? MemberGrpc.getAppendsMethod() : MemberGrpc.getConsensusMethod());
+        if (used == null) {
+            used = start();
             call = used;
         }
         used.sendMessage(message);
-        if (!isStream) {
-            used.halfClose();
-        }
         failUnanswered();
         return answer;
     }
 
-    private ClientCall<Letter, Letter> start(MethodDescriptor<Letter, Letter> method) {
+    private ClientCall<Letter, Letter> start() {
         Context ofCaller = Context.ROOT.attach(); // or the call would end with the request that this thread serves
         try {
-            ClientCall<Letter, Letter> started = connection.newCall(method, CallOptions.DEFAULT);
+            ClientCall<Letter, Letter> started = connection.newCall(MemberGrpc.getAppendsMethod(), CallOptions.DEFAULT);
             started.start(new Answers(), new Metadata());
-            started.request(2 * UNDER_WAY_ON_A_STREAM);
+            started.request(2 * WINDOW);
             return started;
         } finally {
             Context.ROOT.detach(ofCaller);
@@ -73,17 +62,16 @@ final class AppendSender {
                 answer.complete(message);
             }
             ClientCall<Letter, Letter> open = call;
-            if (isStream && open != null) {
+            if (open != null) {
                 open.request(1);
             }
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            if (isStream || !status.isOk()) {
-                failure = status;
-                failUnanswered();
-            }
+
+            failure = status;
+            failUnanswered();
         }
     }
 

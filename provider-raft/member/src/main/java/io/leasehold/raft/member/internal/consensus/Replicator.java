@@ -1,6 +1,5 @@
 package io.leasehold.raft.member.internal.consensus;
 
-import io.grpc.Status;
 import io.leasehold.raft.member.internal.storage.FileDamageException;
 import io.leasehold.raft.member.internal.storage.SnapshotFile;
 import java.io.IOException;
@@ -80,7 +79,7 @@ final class Replicator extends LogAppenderBase {
         }
 
         boolean hasRoom() {
-            return underWay.get() < (isProbing ? 1 : sender.window()) && refusal.get() == null && failure == null;
+            return underWay.get() < (isProbing ? 1 : AppendSender.WINDOW) && refusal.get() == null && failure == null;
         }
     }
 
@@ -100,12 +99,9 @@ final class Replicator extends LogAppenderBase {
 
     @Override
     public void run() throws InterruptedException {
-        boolean isStream = true;
         while (isRunning()) {
-            Throwable failure = replicate(isStream);
-            boolean lacksStreams = isStream && Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
-            isStream = !lacksStreams; // a member that comes back may be upgraded
-            if (!lacksStreams && isRunning()) {
+            Throwable failure = replicate();
+            if (isRunning()) {
                 outages.failed(getFollowerId().toString(), transport.failed(getFollowerId(), failure));
                 TimeUnit.MILLISECONDS.sleep(pauseMillis);
                 pauseMillis = Math.min(2 * pauseMillis, electionMillis);
@@ -114,9 +110,9 @@ final class Replicator extends LogAppenderBase {
     }
 
     /** Returns why it has ended. */
-    private Throwable replicate(boolean isStream) throws InterruptedException {
+    private Throwable replicate() throws InterruptedException {
         Attempt present =
-                new Attempt(new AppendSender(transport.connection(getFollower().getPeer()), isStream));
+                new Attempt(new AppendSender(transport.connection(getFollower().getPeer())));
         attempt = present;
         try {
             while (isRunning()) {

@@ -1,6 +1,7 @@
-package io.leasehold.recordstore.spi;
+package io.leasehold.redis;
 
 import io.leasehold.LeaseClock;
+import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,28 +14,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses among the addresses of a host name, for a driver that would only ever try the first one.
- *
- * @deprecated it opens connections only to test an address, which some servers count as an attack. Let the real connection try the next address after
- *     a failure
+ * Chooses among the addresses of a host name, for a driver that would only ever try the first one. It opens connections only to test an address, which Redis
+ * does not count against the client's host.
  */
-@Deprecated
-public final class Addresses {
+final class Addresses {
 
     /** The next address is tried when the ones before it have not answered for so long, as in RFC 8305. */
     private static final Duration STAGGER = Duration.ofMillis(250);
 
     private Addresses() {}
-
-    /** {@return whether the host is a name that has several addresses, other than {@code localhost}} Blocks while it asks the DNS. */
-    public static boolean hasSeveral(String host) {
-        return all(host).size() > 1;
-    }
 
     private static List<InetAddress> all(String host) {
         try {
@@ -49,7 +41,7 @@ public final class Addresses {
      *
      * @return the given address if there is no choice, if none answers in time, or if the thread is interrupted
      */
-    public static InetSocketAddress reachable(InetSocketAddress named, Duration timeout) {
+    static InetSocketAddress reachable(InetSocketAddress named, Duration timeout) {
         List<InetAddress> all = new ArrayList<>(all(named.getHostString()));
         if (all.size() > 1 && !named.isUnresolved()) { // the driver's own resolver may know a newer address
             all.remove(named.getAddress());
@@ -61,14 +53,16 @@ public final class Addresses {
                         .orElse(named);
     }
 
-    static Optional<InetSocketAddress> firstReachable(List<InetAddress> all, int port, Deadline deadline) {
+    private static Optional<InetSocketAddress> firstReachable(List<InetAddress> all, int port, Deadline deadline) {
         BlockingQueue<Optional<InetSocketAddress>> results = new LinkedBlockingQueue<>();
-        try (BlockingRequests threads = new BlockingRequests("leasehold-connect")) {
+        List<Thread> attempts = new ArrayList<>();
+        try {
             for (int begun = 0, failed = 0; failed < all.size() && !deadline.isOver(); ) {
                 if (begun < all.size()) {
                     InetSocketAddress next = new InetSocketAddress(all.get(begun++), port);
-                    Future<Boolean> unused =
-                            threads.start(() -> results.add(Optional.of(next).filter(Addresses::connects)));
+                    attempts.add(DaemonThreads.start(
+                            "leasehold-connect",
+                            () -> results.add(Optional.of(next).filter(Addresses::connects))));
                 }
                 Optional<InetSocketAddress> result =
                         results.poll(deadline.atMost(STAGGER).left().toNanos(), TimeUnit.NANOSECONDS);
@@ -79,6 +73,8 @@ public final class Addresses {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        } finally {
+            attempts.forEach(Thread::interrupt);
         }
         return Optional.empty();
     }
