@@ -37,10 +37,10 @@
   <modules>
     <module>bom</module>
     <module>api</module>
+    <module>record-store</module>
     <module>testing</module>
     <module>watchdog</module>
     <module>history</module>
-    <module>record-store</module>
     <module>tests/core</module>
     <module>tck</module>
     <module>tests/servers</module>

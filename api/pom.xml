@@ -12,7 +12,7 @@
   <artifactId>leasehold-api</artifactId>
 
   <name>Leasehold API</name>
-  <description>The client, recipes, fencing, and the protocol over any store that can compare and set.</description>
+  <description>The client, recipes, fencing, and the interface for providers.</description>
 
   <properties>
     <module.name>io.leasehold</module.name>
@@ -66,7 +66,7 @@
               </group>
               <group>
                 <title>For the authors of providers</title>
-                <packages>io.leasehold.recordstore:io.leasehold.spi</packages>
+                <packages>io.leasehold.spi</packages>
               </group>
             </groups>
           </configuration>

@@ -25,5 +25,9 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-api</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-record-store</artifactId>
+    </dependency>
   </dependencies>
 </project>

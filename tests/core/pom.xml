@@ -13,7 +13,7 @@
   <artifactId>leasehold-tests-core</artifactId>
 
   <name>Leasehold tests: client and protocol</name>
-  <description>The tests and simulations of the client and the protocol. They need modules that depend on the API, so they cannot be in it.</description>
+  <description>The tests and simulations of the client and the protocol. They need modules that depend on that code, so they cannot be beside it.</description>
 
   <properties>
     <module.name>io.leasehold.tests.core</module.name>

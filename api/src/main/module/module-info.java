@@ -1,5 +1,4 @@
 /** Takes leases. An application also needs a module with a provider, such as {@code io.leasehold.redis}. */
-@SuppressWarnings("module") // why: the module that gets an internal package is built later
 module io.leasehold {
     requires static transitive org.jspecify;
     requires static java.management;
@@ -9,13 +8,11 @@ module io.leasehold {
 
     exports io.leasehold;
     exports io.leasehold.fencing;
-    exports io.leasehold.internal to
-            io.leasehold.raft;
     exports io.leasehold.move;
     exports io.leasehold.recipe;
-    exports io.leasehold.recordstore;
     exports io.leasehold.spi;
-    // No API. They are open to all, because Spring's and the JDBC provider's jars are in no named module if they are on the class path.
+    // No API. They are open to all, because our other jars are in no named module if they are on the class path.
+    exports io.leasehold.internal;
     exports io.leasehold.internal.lockservice;
     exports io.leasehold.internal.shutdown;
     exports io.leasehold.internal.sql;

@@ -2,9 +2,11 @@
 module io.leasehold.recordstore {
     requires transitive io.leasehold;
     requires com.fasterxml.jackson.core;
+    requires com.github.benmanes.caffeine;
     requires org.slf4j;
 
     exports io.leasehold.manifest;
+    exports io.leasehold.recordstore;
     exports io.leasehold.recordstore.json;
     exports io.leasehold.recordstore.spi;
 }

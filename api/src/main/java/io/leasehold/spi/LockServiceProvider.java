@@ -49,7 +49,7 @@ import java.util.OptionalLong;
  * interrupts the method and reports an unknown outcome. A grant that comes too late for its caller may block its key for one ttl.
  *
  * <p>Locks, waiting, fences and elections work on such a provider. Waiters poll, and have no order among clients. What needs a stored record is refused,
- * see {@link io.leasehold.LeaseClient#isLockService()}. If your server can compare and set, a {@link io.leasehold.recordstore.RecordStore} gives you all
+ * see {@link io.leasehold.LeaseClient#isLockService()}. If your server can compare and set, a {@code RecordStore} gives you all
  * features.
  */
 public abstract class LockServiceProvider implements WriteLeaseProvider {

@@ -36,7 +36,7 @@ import java.util.OptionalInt;
  * }
  * }</pre>
  *
- * <p>Extend {@link LockServiceProvider} for locks, fences and elections. Implement {@link io.leasehold.recordstore.RecordStore} for all features, if the
+ * <p>Extend {@link LockServiceProvider} for locks, fences and elections. Implement {@code RecordStore} for all features, if the
  * server can compare and set. Implement this interface yourself only if your server can keep a whole {@link LeaseRecord} and apply {@link LeaseRules} to it
  * in one atomic step. The TCK (the artifact {@code leasehold-tck}) tests all three against the contract.
  *

@@ -2,7 +2,7 @@
  * The interface between the client and a provider, and helpers that providers and integrations share. Applications do
  * not use this package.
  *
- * <p><b>If your server can compare and set, implement {@link io.leasehold.recordstore.RecordStore}</b>, and you get all features. <b>To wrap a server's
+ * <p><b>If your server can compare and set, implement {@code RecordStore}</b> of {@code leasehold-record-store}, and you get all features. <b>To wrap a server's
  * own locks, extend {@link io.leasehold.spi.LockServiceProvider}</b>. In both cases, the client finds the provider through a
  * {@link io.leasehold.spi.WriteLeaseProviderFactory}.
  *
