@@ -1,19 +1,26 @@
 package io.leasehold;
 
+import java.io.BufferedReader;
 import java.io.Closeable;
+import java.io.FilterInputStream;
+import java.io.FilterReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.io.InputStreamReader;
+import java.io.PushbackInputStream;
+import java.io.Reader;
 import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a text file as editors and shells save it: in UTF-8, or in UTF-16 with a byte order mark, with LF, CRLF or CR at the end of its lines. The file may be
@@ -24,20 +31,15 @@ public final class TextFile implements Closeable {
     /** The largest file that is read at once, in bytes: 1 MiB. */
     public static final int MAX_SIZE = 1 << 20;
 
-    private final InputStream in;
-    private final long maxSize;
-    private final int maxLineSize;
-    private final byte[] buffer = new byte[8192];
-    private int position;
-    private int limit;
-    private long size;
+    /** Stands for bytes that cannot be decoded, so that the error can name their line. No valid text has this half of a surrogate pair alone. */
+    private static final char UNDECODABLE = '\uDBFF';
 
-    private Charset charset = StandardCharsets.UTF_8;
-    private byte[] line = new byte[256];
-    private int lineSize;
+    private final Charset charset;
+    private final int maxLineSize;
+    private final LineSource source;
+    private final BufferedReader lines;
     private long lineNumber;
-    private boolean hasLineEnd;
-    private boolean isAfterCarriageReturn;
+    private boolean endedWithinLine;
 
     /** A file is no text, or is too large. The message says why, and does not name the file. */
     public static final class MalformedException extends IOException {
@@ -49,10 +51,23 @@ public final class TextFile implements Closeable {
         }
     }
 
-    private TextFile(Path file, long maxSize, int maxLineSize) throws IOException {
-        this.in = Files.newInputStream(file);
-        this.maxSize = maxSize;
+    private TextFile(InputStream in, int maxLineSize) throws IOException {
+        PushbackInputStream bytes = new PushbackInputStream(in, 2);
+        byte[] mark = bytes.readNBytes(2);
+        this.charset = switch (HexFormat.of().formatHex(mark)) {
+            case "fffe" -> StandardCharsets.UTF_16LE;
+            case "feff" -> StandardCharsets.UTF_16BE;
+            default -> {
+                bytes.unread(mark);
+                yield StandardCharsets.UTF_8;
+            }
+        };
+        CharsetDecoder decoder = charset.newDecoder()
+                .onMalformedInput(CodingErrorAction.REPLACE)
+                .replaceWith(String.valueOf(UNDECODABLE));
         this.maxLineSize = maxLineSize;
+        this.source = new LineSource(new InputStreamReader(bytes, decoder));
+        this.lines = new BufferedReader(source);
     }
 
     /**
@@ -63,8 +78,8 @@ public final class TextFile implements Closeable {
     public static String read(Path file) throws IOException {
         StringBuilder all = new StringBuilder();
         try (TextFile text = openSmall(file)) {
-            while (text.readLine()) {
-                all.append(text.decode()).append('\n');
+            for (String line; (line = text.readLine()) != null; ) {
+                all.append(text.requireText(line)).append('\n');
             }
         }
         return all.toString();
@@ -74,9 +89,8 @@ public final class TextFile implements Closeable {
     static String readAscii(Path file) throws IOException {
         StringBuilder all = new StringBuilder();
         try (TextFile text = openSmall(file)) {
-            while (text.readLine()) {
-                all.append(Whitespace.strip(new String(text.line, 0, text.lineSize, text.charset)))
-                        .append('\n');
+            for (String line; (line = text.readLine()) != null; ) {
+                all.append(Whitespace.strip(line)).append('\n');
             }
         }
         return all.toString();
@@ -91,7 +105,7 @@ public final class TextFile implements Closeable {
         if (Files.isRegularFile(file) && Files.size(file) > MAX_SIZE) {
             throw tooLarge();
         }
-        return new TextFile(file, MAX_SIZE, MAX_SIZE);
+        return over(new SizeLimit(Files.newInputStream(file)), Integer.MAX_VALUE);
     }
 
     /**
@@ -100,7 +114,16 @@ public final class TextFile implements Closeable {
      * @param maxLineSize the longest line, in bytes
      */
     public static TextFile open(Path file, int maxLineSize) throws IOException {
-        return new TextFile(file, Long.MAX_VALUE, maxLineSize);
+        return over(Files.newInputStream(file), maxLineSize);
+    }
+
+    private static TextFile over(InputStream in, int maxLineSize) throws IOException {
+        try {
+            return new TextFile(in, maxLineSize);
+        } catch (IOException e) {
+            in.close();
+            throw e;
+        }
     }
 
     /** Says in a few words why a file could not be read, without its name: {@code it does not exist}. */
@@ -120,8 +143,8 @@ public final class TextFile implements Closeable {
      * @throws MalformedException if the line is no text, or is too long
      */
     public Optional<String> nextLine() throws IOException {
-        while (readLine()) {
-            String text = Whitespace.strip(decode());
+        for (String line; (line = readLine()) != null; ) {
+            String text = Whitespace.strip(requireText(line));
             if (!text.isEmpty()) {
                 return Optional.of(text);
             }
@@ -136,106 +159,84 @@ public final class TextFile implements Closeable {
 
     /** {@return whether the file ended within the line that was read last, as after a crash of its writer} */
     public boolean endedWithinLine() {
-        return !hasLineEnd && lineSize > 0 && limit < 0;
+        return endedWithinLine;
     }
 
     @Override
     public void close() throws IOException {
-        in.close();
+        lines.close();
     }
 
-    /** Puts the bytes of the next line into {@link #line}. They are decoded later, so that an error can name its line. */
-    private boolean readLine() throws IOException {
-        if (size == 0) {
-            detectCharset();
-        }
-        lineSize = 0;
-        hasLineEnd = false;
+    /** Returns null at the end of the file. */
+    private @Nullable String readLine() throws IOException {
+        source.charsOfLine = 0;
         lineNumber++;
-        for (int unit = readCodeUnit(); unit >= 0; unit = readCodeUnit()) {
-            boolean endsCrLf = unit == '\n' && isAfterCarriageReturn;
-            isAfterCarriageReturn = unit == '\r';
-            if (unit == '\r' || unit == '\n') {
-                lineSize -= charset.equals(StandardCharsets.UTF_8) ? 1 : 2;
-                if (!endsCrLf) {
-                    hasLineEnd = true;
-                    return true;
-                }
-            } else if (lineSize > maxLineSize) {
-                throw new MalformedException("line " + lineNumber + " is longer than " + maxLineSize + " bytes");
-            }
-        }
-        if (lineSize == 0) {
+        String line = lines.readLine();
+        endedWithinLine = line != null && source.isAtEnd;
+        if (line == null) {
             lineNumber--;
+        } else if (line.getBytes(charset).length > maxLineSize) {
+            throw lineTooLong();
         }
-        return lineSize > 0;
+        return line;
     }
 
-    private void detectCharset() throws IOException {
-        if (limit < 0) {
-            return;
-        }
-        limit = in.readNBytes(buffer, 0, 2);
-        size = limit;
-        int mark = limit < 2 ? 0 : (buffer[0] & 0xFF) << 8 | (buffer[1] & 0xFF);
-        if (mark == 0xFFFE || mark == 0xFEFF) {
-            charset = mark == 0xFFFE ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_16BE;
-            position = 2;
-        }
-    }
-
-    /** Appends one code unit to the line and returns it; -1 at the end of the file. */
-    private int readCodeUnit() throws IOException {
-        int first = readByte();
-        if (first < 0 || charset.equals(StandardCharsets.UTF_8)) {
-            return first;
-        }
-        int second = readByte();
-        if (second < 0) {
-            return second;
-        }
-        return charset.equals(StandardCharsets.UTF_16LE) ? second << 8 | first : first << 8 | second;
-    }
-
-    private int readByte() throws IOException {
-        if (position == limit) {
-            position = 0;
-            limit = in.read(buffer);
-            size += Math.max(limit, 0);
-            if (size > maxSize) {
-                throw tooLarge();
-            }
-        }
-        if (limit < 0) {
-            return -1;
-        }
-        if (lineSize == line.length) {
-            line = Arrays.copyOf(line, (int) Math.min(2L * lineSize, maxLineSize + 2L)); // and one code unit
-        }
-        line[lineSize++] = buffer[position];
-        return buffer[position++] & 0xFF;
-    }
-
-    private String decode() throws MalformedException {
-        try {
-            String text = charset.newDecoder()
-                    .decode(ByteBuffer.wrap(line, 0, lineSize))
-                    .toString();
-            if (text.indexOf('\0') >= 0) {
-                throw new MalformedException(
-                        "line " + lineNumber + " has a NUL character; save the file as UTF-8 text");
-            }
-            int start = 0;
-            while (text.startsWith("\uFEFF", start)) { // in any line, because files get concatenated
-                start++;
-            }
-            return text.substring(start);
-        } catch (CharacterCodingException e) {
+    private String requireText(String line) throws MalformedException {
+        if (line.indexOf(UNDECODABLE) >= 0 && !charset.newEncoder().canEncode(line)) {
             throw new MalformedException("line " + lineNumber + " is not " + charset + "; save the file as UTF-8 text");
+        } else if (line.indexOf('\0') >= 0) {
+            throw new MalformedException("line " + lineNumber + " has a NUL character; save the file as UTF-8 text");
         }
+        // any line may have a byte order mark, because files get concatenated
+        return line.startsWith("\uFEFF") ? line.replaceFirst("\uFEFF+", "") : line;
+    }
+
+    private MalformedException lineTooLong() {
+        endedWithinLine = false; // no writer of ours has begun such a line
+        return new MalformedException("line " + lineNumber + " is longer than " + maxLineSize + " bytes");
     }
 
     private static MalformedException tooLarge() {
         return new MalformedException("it is larger than the maximum of 1 MiB");
+    }
+
+    /** Limits a pipe, whose size nobody knows beforehand. */
+    private static final class SizeLimit extends FilterInputStream {
+        private long size;
+
+        SizeLimit(InputStream file) {
+            super(file);
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            int count = in.read(buffer, offset, length);
+            size += Math.max(count, 0);
+            if (size > MAX_SIZE) {
+                throw tooLarge();
+            }
+            return count;
+        }
+    }
+
+    /** Stops a line without an end before it fills the heap, and notes the end of the file. */
+    private final class LineSource extends FilterReader {
+        private long charsOfLine;
+        private boolean isAtEnd;
+
+        LineSource(Reader decoded) {
+            super(decoded);
+        }
+
+        @Override
+        public int read(char[] buffer, int offset, int length) throws IOException {
+            if (charsOfLine - 1 > maxLineSize) { // the first one may be the LF of the line before
+                throw lineTooLong();
+            }
+            int count = in.read(buffer, offset, length);
+            charsOfLine += count;
+            isAtEnd = count < 0;
+            return count;
+        }
     }
 }

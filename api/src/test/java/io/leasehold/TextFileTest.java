@@ -98,6 +98,21 @@ class TextFileTest {
     void aFileWithoutAnEndIsRefused() {
         assertThatThrownBy(() -> TextFile.read(Path.of("/dev/zero")))
                 .hasMessage("it is larger than the maximum of 1 MiB");
+        assertThatThrownBy(() -> numberedLines(Path.of("/dev/zero"))).hasMessage("line 1 is longer than 100000 bytes");
+    }
+
+    @Test
+    void aLastLineThatIsTooLongDoesNotCountAsCut() throws IOException {
+        try (TextFile text = TextFile.open(save("12345".getBytes(UTF_8)), 4)) {
+            assertThatThrownBy(text::nextLine).hasMessage("line 1 is longer than 4 bytes");
+            assertThat(text.endedWithinLine()).isFalse();
+        }
+    }
+
+    @Test
+    void noValidCharacterIsTakenForAnotherEncoding() throws IOException {
+        String rare = "\uFFFD\uFFFF" + Character.toString(Character.MAX_CODE_POINT) + "\n";
+        assertThat(TextFile.read(save(rare.getBytes(UTF_8)))).isEqualTo(rare);
     }
 
     @Test
