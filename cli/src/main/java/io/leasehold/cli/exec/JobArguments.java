@@ -4,7 +4,6 @@ import io.leasehold.cli.base.Console;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,16 +14,13 @@ public final class JobArguments {
 
     private static final String END = "--";
 
-    /** Behind COMMAND, these have always been the job's. */
-    private static final Set<String> LATER_OPTIONS = Set.of(RecipeOptions.PERMITS, "-E", "-qE", "--conflict-exit-code");
-
     private static final Pattern LAUNCHER =
             Pattern.compile("(ba|da|z)?sh|python[0-9.]*|perl|php|ruby|node|java|env|sudo|nice|timeout|.*/.*");
 
     private JobArguments() {}
 
     /**
-     * Warns of a line such as {@code exec -- sh job.sh}, which locks the key {@code sh}. A {@code --} behind the key says that it is meant.
+     * Warns of a line such as {@code exec -- sh job.sh}, which locks the key {@code sh}. A {@code --} between the key and COMMAND says that it is meant.
      *
      * @return whether it has warned
      */
@@ -33,7 +29,7 @@ public final class JobArguments {
         boolean followsEnd = first < args.size() && args.get(first).equals(END);
         List<String> words = args.subList(Math.min(args.size(), first + (followsEnd ? 1 : 0)), args.size());
         if (words.isEmpty()
-                || words.contains(END)
+                || (words.contains(END) && startOfCommand(ours, words) == words.size())
                 || !words.get(0).matches("[!-~]+")
                 || !Shell.isProgram(words.get(0))) {
             return false;
@@ -59,36 +55,17 @@ public final class JobArguments {
     }
 
     /**
-     * Puts {@code --} before COMMAND. The exception is a line that has a later {@code --}, or one of our options with a value behind COMMAND, such as
-     * {@code exec k job --ttl 5s}. Those have always been ours and stay so, with a warning.
+     * Puts {@code --} before COMMAND, so that the job gets every word after its name.
      *
      * @param args what follows the name of our command
      */
-    public static List<String> separate(CommandSpec ours, List<String> args, Console console) {
+    public static List<String> separate(CommandSpec ours, List<String> args) {
+        List<String> separated = new ArrayList<>(args);
         int start = startOfCommand(ours, args);
-        List<String> job = args.subList(start, args.size());
-        List<String> beforeEnd = job.contains(END) ? job.subList(0, job.indexOf(END) + 1) : job;
-        List<String> taken = beforeEnd.stream()
-                .map(word -> word.split("=", 2)[0])
-                .filter(word -> word.equals(END) || takesValue(ours, word))
-                .filter(word -> !LATER_OPTIONS.contains(word))
-                .toList();
-        if (taken.isEmpty()) {
-            List<String> separated = new ArrayList<>(args);
-            if (!job.isEmpty()) {
-                separated.add(start, END);
-            }
-            return separated;
+        if (start < args.size()) {
+            separated.add(start, END);
         }
-        if (beforeEnd.stream().anyMatch(word -> word.matches("(?s)(-h|-q|-E|--help|--quiet).*"))) {
-            throw new IllegalArgumentException(
-                    "it is not clear whether '" + taken.get(0) + "' is meant for COMMAND; write -- before COMMAND");
-        }
-        console.tell(
-                "'" + taken.get(0)
-                        + "' behind COMMAND is not passed to COMMAND; write our options first, and -- before COMMAND",
-                Map.of("warning", "OptionBehindCommand"));
-        return args;
+        return separated;
     }
 
     /**

@@ -9,10 +9,16 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the command says in the situations of a first crontab, each time in a JVM of its own. */
 @Tag("servers")
@@ -62,6 +68,24 @@ class EverydayProcessTest {
         assertThat(Invocation.of("revoke", store(), "report", "--why", "again").out())
                 .contains("ended the minimum hold");
         assertThat(run(line).out()).startsWith("ran");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"exec", "elect", "gate"})
+    void theJobGetsEveryWordAfterItsName(String command) throws InterruptedException {
+        String fence = "1-1:" + "a".repeat(32) + ":k";
+        List<String> line = new ArrayList<>(
+                command.equals("gate") ? List.of("gate", directory + "/gate") : List.of(command, store(), "k"));
+        line.addAll(List.of("printf", "[%s]", "upload", "--ttl", "5s", "--provider=x", "--fence", "x", "--", "-h"));
+
+        try (RunningCommand running = RunningCommand.startJob(
+                directory, Path.of("/dev/null"), Map.of("LEASEHOLD_FENCE", fence), line.toArray(String[]::new))) {
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(running.out())
+                            .as(running.err())
+                            .startsWith("[upload][--ttl][5s][--provider=x][--fence][x][--][-h]"));
+        }
     }
 
     @Test

@@ -1,13 +1,8 @@
 package io.leasehold.cli.exec;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.leasehold.cli.Invocation;
-import io.leasehold.cli.base.Console;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,12 +11,9 @@ import picocli.CommandLine.Model.CommandSpec;
 
 class JobArgumentsTest {
 
-    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
-
     private String separate(String line) {
-        Console console = new Console(System.out, new PrintStream(err, true, UTF_8));
         CommandSpec exec = CommandSpec.forAnnotatedObject(new ExecCommand());
-        return String.join(" ", JobArguments.separate(exec, List.of(line.split(" ")), console));
+        return String.join(" ", JobArguments.separate(exec, List.of(line.split(" "))));
     }
 
     @ParameterizedTest
@@ -34,26 +26,15 @@ class JobArgumentsTest {
         "-- k job -h, -- k job -h",
         "k job --permits 3 --shared, k -- job --permits 3 --shared",
         "--permits 3 --short-lived k job, --permits 3 --short-lived k -- job",
+        "k job --ttl 5s, k -- job --ttl 5s",
+        "k job --json --wait=0, k -- job --json --wait=0",
+        "k git log -- file, k -- git log -- file",
+        "k job -h --ttl 5s, k -- job -h --ttl 5s",
+        "k job -hx -- y, k -- job -hx -- y",
         "k -h, k -h"
     })
     void allThatFollowsTheProgramIsTheJobs(String typed, String read) {
         assertThat(separate(typed)).isEqualTo(read);
-        assertThat(err.size()).isZero();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"k job --ttl 5s, --ttl", "k job --json --wait=0, --wait", "k ls -- -h, --"})
-    void ourOptionsBehindTheProgramStayOursWithAWarning(String typed, String taken) {
-        assertThat(separate(typed)).isEqualTo(typed);
-        assertThat(err.toString(UTF_8)).contains("'" + taken + "' behind COMMAND is not passed to COMMAND");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"k job -h --ttl 5s", "k job --wait 0 --help", "k job -hx -- y"})
-    void ourHelpNeverRunsInPlaceOfTheJob(String typed) {
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> separate(typed))
-                .withMessageContaining("write -- before COMMAND");
     }
 
     @ParameterizedTest
@@ -86,6 +67,7 @@ class JobArgumentsTest {
     @ParameterizedTest
     @CsvSource({
         "exec sh -c job, forgotten the key",
+        "exec sh -c job -- argument, forgotten the key",
         "elect sh -e job, forgotten the key",
         "exec rsync -e ssh a b, Unknown option"
     })
