@@ -4,7 +4,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderOpener;
 
 /**
- * The entry point of a provider that is set up in code. Each bundled provider has one, named as in {@code RedisLeases.using(client, uri)}.
+ * The entry point of a provider that is set up in code. Each bundled provider that takes objects of the application has one, named as in {@code RedisLeases.using(client, uri)}.
  *
  * <pre>{@code
  * LeaseClient leases = LeaseClient.builder().provider(JdbcLeases.using(dataSource)).open();

@@ -229,14 +229,16 @@ class ArchitectureTest {
     }
 
     @Test
-    void everyProviderHasAnEntryPointOfTheSameShape() {
+    void everyProviderOverADriverHasAnEntryPointOfTheSameShape() {
         assertThat(OURS.get(ProviderBuilder.class).getSubclasses())
                 .allMatch(entry -> entry.getSimpleName().endsWith("Leases"))
                 .allMatch(entry -> Stream.of(entry.reflect().getMethods())
                         .anyMatch(
                                 method -> method.getName().equals("using") && Modifier.isStatic(method.getModifiers())))
                 .extracting(JavaClass::getPackageName)
-                .hasSameElementsAs(PROVIDERS);
+                .hasSameElementsAs(PROVIDERS.stream()
+                        .filter(provider -> !List.of(LOCAL, RAFT).contains(provider))
+                        .toList());
     }
 
     @Test
