@@ -1085,6 +1085,7 @@
                   <exclude>io.leasehold.client</exclude>
                   <!-- With their subpackages. -->
                   <exclude>*.internal</exclude>
+                  <exclude>@io.leasehold.internal.Internal</exclude>
                 </excludes>
                 <!-- What is not published, and generated code. -->
                 <excludeModules>

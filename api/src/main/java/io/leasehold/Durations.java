@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** Reads and compares lengths of time, and writes them for people: {@code 10 ms}, {@code 8 s}, {@code 1 h 30 min}. */
+/**
+ * Reads and compares lengths of time, and writes them for people: {@code 10 ms}, {@code 8 s}, {@code 1 h 30 min}.
+ *
+ * @hidden
+ */
 @Internal
 public final class Durations {
 

@@ -78,7 +78,11 @@ public final class LeaseSpec {
         return new LeaseSpec(copy);
     }
 
-    /** Derives specs for Leasehold's own use. An option that a method does not name is kept. */
+    /**
+     * Derives specs for Leasehold's own use. An option that a method does not name is kept.
+     *
+     * @hidden
+     */
     @Internal
     public static final class Copies {
         private Copies() {}

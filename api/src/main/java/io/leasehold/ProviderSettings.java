@@ -86,7 +86,11 @@ public final class ProviderSettings {
         return builder;
     }
 
-    /** {@return what looks like a comment in the URI, such as {@code # prod}, but is a part of the store's name} */
+    /**
+     * {@return what looks like a comment in the URI, such as {@code # prod}, but is a part of the store's name}
+     *
+     * @hidden
+     */
     @Internal
     public Optional<String> comment() {
         return comment;
@@ -96,6 +100,7 @@ public final class ProviderSettings {
      * Lets a store with a {@link #comment} in its name open only if it is in use. Dropping the comment could part this client from others that keep it.
      *
      * @throws IllegalArgumentException if the store is new
+     * @hidden
      */
     @Internal
     public void checkComment(BooleanSupplier isInUse) {

@@ -3,7 +3,11 @@ package io.leasehold;
 import io.leasehold.internal.Internal;
 import java.util.regex.Pattern;
 
-/** Replaces passwords and private keys by {@code ***} in what is about to be shown or logged, and shortens it without uncovering one. */
+/**
+ * Replaces passwords and private keys by {@code ***} in what is about to be shown or logged, and shortens it without uncovering one.
+ *
+ * @hidden
+ */
 @Internal
 public final class Secrets {
 

@@ -4,6 +4,7 @@ import io.leasehold.Fence;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.StaleTokenException;
+import io.leasehold.internal.Internal;
 import java.util.Optional;
 
 /**
@@ -11,7 +12,10 @@ import java.util.Optional;
  *
  * <p>The text is {@code KEY:TOKEN:LEASE-ID}, so the older claims of the same key are those between {@link #from} and {@link #below}. A holder may replace
  * these, and writes only where it finds its own {@link #text}.
+ *
+ * @hidden
  */
+@Internal
 public record Claim(Fence fence) {
 
     /** The field or attribute that has the text. */

@@ -9,6 +9,7 @@ import io.leasehold.LeaseId;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.StaleTokenException;
+import io.leasehold.internal.Internal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,7 +28,10 @@ import java.util.function.Predicate;
  * and then reads the floors. A pruner raises the floor before it deletes. So either the gate sees that floor, or its provisional entry is gone.
  *
  * <p>The methods block, and pass on what the table throws. All may be repeated. Thread-safe if the table is.
+ *
+ * @hidden
  */
+@Internal
 public final class TableGate {
 
     private static final String FLOORS = "floors";

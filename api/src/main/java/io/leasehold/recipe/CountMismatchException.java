@@ -12,7 +12,11 @@ public final class CountMismatchException extends IllegalStateException {
 
     private static final long serialVersionUID = 1L;
 
-    /** Names both numbers and the other holder. Only the recipes call this. */
+    /**
+     * Names both numbers and the other holder. Only the recipes call this.
+     *
+     * @hidden
+     */
     @Internal
     public CountMismatchException(String name, RecipeKey.Kind kind, int count, LeaseRecord other) {
         super("'%s' has %d %s here, but %d for %s, which holds '%s'. All processes must agree; to change the number, %s"

@@ -2,6 +2,7 @@ package io.leasehold.recipe;
 
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.Internal;
 import io.leasehold.recipe.internal.RecipeAttributes;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -15,7 +16,9 @@ import java.util.regex.Pattern;
  *
  * @param name the key of the recipe's spec
  * @param number tells the keys of one part apart; 0 if the part has only one
+ * @hidden
  */
+@Internal
 public record RecipeKey(String name, Kind kind, Part part, int number) {
 
     /** The longest name of a recipe, in UTF-8 bytes. The rest of a key is left for what is derived. */

@@ -1,6 +1,7 @@
 package io.leasehold.recipe;
 
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.Internal;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;
 import java.util.Collection;
@@ -12,7 +13,10 @@ import java.util.function.Predicate;
 
 /**
  * Sums up the records of one recipe for people: {@code 2 of 3 held, 1 waiting}. The records are no snapshot, so nothing may be decided by it. Immutable.
+ *
+ * @hidden
  */
+@Internal
 public final class RecipeStatus {
 
     private final RecipeKey any;

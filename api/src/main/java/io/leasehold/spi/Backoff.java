@@ -86,6 +86,7 @@ public final class Backoff {
      *
      * @param failure of the first try
      * @param mayRepeat whether an error may pass, and the request may be sent again after it
+     * @hidden
      */
     @Internal
     public <A> A retry(Exception failure, Deadline deadline, Predicate<Exception> mayRepeat, Callable<A> request)

@@ -13,6 +13,8 @@ import java.util.OptionalLong;
 /**
  * The attributes of the lease {@link io.leasehold.LeaseAdmin#CLEANUP}. They tell whether a cleanup of all keys is under way, and when one was finished.
  * So one client of many cleans up each day. Without them, each does. One more tells whether a record with a raised term was ever deleted.
+ *
+ * @hidden
  */
 @Internal
 public final class CleanupProgress {

@@ -1,6 +1,7 @@
 package io.leasehold.spi;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.Internal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -15,7 +16,10 @@ import java.util.function.Supplier;
  *
  * <p>The result is an {@link IllegalArgumentException}, as for a provider that is missing from the class path. Its message names the libraries, their
  * versions and the remedy. No method uses the network.
+ *
+ * @hidden
  */
+@Internal
 public final class LinkageErrors {
 
     private static final String BEGINNING = "the libraries of this application do not work together: ";

@@ -7,6 +7,8 @@ import java.util.Optional;
 /**
  * What a framework knows about the leases of the calling thread. An adapter of another framework finds it with {@link java.util.ServiceLoader}, so that
  * the two never contend for their own key. {@code leasehold-spring} has one.
+ *
+ * @hidden
  */
 @Internal
 public interface ThreadLeases {

@@ -1,6 +1,13 @@
 package io.leasehold.history;
 
-/** The checks of a history. The ids never change meaning. */
+import io.leasehold.internal.Internal;
+
+/**
+ * The checks of a history. The ids never change meaning.
+ *
+ * @hidden
+ */
+@Internal
 public enum Check {
     /** Lease ids and tokens are one to one: no token of a key has two lease ids. */
     H1,

@@ -3,6 +3,7 @@ package io.leasehold.history;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.leasehold.history.LeaseHistory.Event;
+import io.leasehold.internal.Internal;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -13,8 +14,10 @@ import java.util.stream.Collectors;
  * @param violations of the checks that are asserted, in the order of the checks
  * @param counted violations of the checks that are only counted
  * @param notChecked what could not be checked, and why
+ * @hidden
  */
 @JsonPropertyOrder("clean")
+@Internal
 public record CheckReport(
         HistorySummary summary, List<Violation> violations, List<Violation> counted, List<String> notChecked) {
 

@@ -3,6 +3,7 @@ package io.leasehold.history;
 import io.leasehold.Fence;
 import io.leasehold.LeaseId;
 import io.leasehold.LossReason;
+import io.leasehold.internal.Internal;
 import java.util.List;
 
 /**
@@ -10,7 +11,10 @@ import java.util.List;
  * and {@code validUntil} are readings of the source's monotonic clock, in nanoseconds. An entry with {@code called} is
  * written when the answer comes. It also says when the call was made, so one line is enough where a missing answer
  * proves nothing.
+ *
+ * @hidden
  */
+@Internal
 public sealed interface Entry {
 
     /** An entry about a lease, or about an attempt to get one. */

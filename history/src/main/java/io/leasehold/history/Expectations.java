@@ -1,6 +1,7 @@
 package io.leasehold.history;
 
 import io.leasehold.Durations;
+import io.leasehold.internal.Internal;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -17,7 +18,9 @@ import java.util.Set;
  * @param minStaleRefused the minimum number of refusals by gates
  * @param maxUnknownPercent the maximum share of operations without a known outcome, from 0 to 100
  * @param counted violations of these checks are only counted and published: H3 where a provider does not promise exclusion
+ * @hidden
  */
+@Internal
 public record Expectations(
         Optional<Duration> slack,
         Optional<Duration> ttl,

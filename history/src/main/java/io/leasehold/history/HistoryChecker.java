@@ -9,6 +9,7 @@ import io.leasehold.history.LeaseHistory.Conflict;
 import io.leasehold.history.LeaseHistory.Event;
 import io.leasehold.history.LeaseHistory.Gap;
 import io.leasehold.history.LeaseHistory.RecordedLease;
+import io.leasehold.internal.Internal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -23,7 +24,12 @@ import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the checks H1 to H9 on a history, in n log n. Immutable and thread-safe. */
+/**
+ * Runs the checks H1 to H9 on a history, in n log n. Immutable and thread-safe.
+ *
+ * @hidden
+ */
+@Internal
 public final class HistoryChecker {
 
     private static final int RECOVERY_TTLS = 3;

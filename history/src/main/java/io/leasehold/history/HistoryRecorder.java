@@ -4,6 +4,7 @@ import io.leasehold.LeaseClock;
 import io.leasehold.history.HistoryFile.Header;
 import io.leasehold.history.LeaseHistory.Event;
 import io.leasehold.history.LeaseHistory.Source;
+import io.leasehold.internal.Internal;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -64,7 +65,12 @@ public final class HistoryRecorder implements AutoCloseable {
         return recorder;
     }
 
-    /** Records what happens now. */
+    /**
+     * Records what happens now.
+     *
+     * @hidden
+     */
+    @Internal
     public synchronized void record(Actor actor, Entry entry) {
         record(actor, entry, clock.nanoTime());
     }
@@ -73,7 +79,9 @@ public final class HistoryRecorder implements AutoCloseable {
      * Records what happened.
      *
      * @param nanoTime when, as a reading of the recorder's clock
+     * @hidden
      */
+    @Internal
     public synchronized void record(Actor actor, Entry entry, long nanoTime) {
         if (closed) {
             return;
@@ -108,7 +116,9 @@ public final class HistoryRecorder implements AutoCloseable {
      * Returns what was recorded so far.
      *
      * @throws IllegalStateException if the recorder writes to a file
+     * @hidden
      */
+    @Internal
     public synchronized LeaseHistory history() {
         if (file != null) {
             throw new IllegalStateException(

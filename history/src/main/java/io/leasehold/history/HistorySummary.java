@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.leasehold.history.LeaseHistory.Event;
 import io.leasehold.history.LeaseHistory.RecordedLease;
+import io.leasehold.internal.Internal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,8 +37,10 @@ import org.jspecify.annotations.Nullable;
  * @param overlaps times at which a client held a key that an earlier client still held
  * @param smallestGap between two holders of one key, negative if they overlap; empty if no key was granted twice
  * @param faults faults that took place, by sort
+ * @hidden
  */
 @JsonIgnoreProperties("smallestGap")
+@Internal
 public record HistorySummary(
         int events,
         int sources,

@@ -1,6 +1,13 @@
 package io.leasehold.history;
 
-/** What part of an operation an entry is. */
+import io.leasehold.internal.Internal;
+
+/**
+ * What part of an operation an entry is.
+ *
+ * @hidden
+ */
+@Internal
 public enum Kind {
     /** It is about to be sent. */
     INVOKE,

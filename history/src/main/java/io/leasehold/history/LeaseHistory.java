@@ -5,6 +5,7 @@ import io.leasehold.LeaseId;
 import io.leasehold.LossReason;
 import io.leasehold.history.HistoryFile.Header;
 import io.leasehold.history.HistoryFile.Reader;
+import io.leasehold.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,12 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** What the recorders of one run wrote, placed on one clock and ordered by time. Immutable. */
+/**
+ * What the recorders of one run wrote, placed on one clock and ordered by time. Immutable.
+ *
+ * @hidden
+ */
+@Internal
 public final class LeaseHistory {
 
     /** The maximum number of events that are read, from all files together. */

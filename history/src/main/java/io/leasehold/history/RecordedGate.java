@@ -4,6 +4,7 @@ import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
+import io.leasehold.internal.Internal;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A gate that also writes the resource's own log: what it let pass and what it refused. It records a fence inside the gate's lock,
  * before the write runs, so the log has the order of the gate.
+ *
+ * @hidden
  */
+@Internal
 public final class RecordedGate implements FencingGate {
 
     private final FencingGate gate;

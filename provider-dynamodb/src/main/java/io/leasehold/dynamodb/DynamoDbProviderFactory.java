@@ -5,6 +5,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.ProviderTraits.WaitBound;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
@@ -18,7 +19,10 @@ import java.util.List;
  * carries credentials.
  *
  * <p>One item per key, of about half a kilobyte, until the key is forgotten.
+ *
+ * @hidden
  */
+@Internal
 public final class DynamoDbProviderFactory extends RecordStoreFactory {
 
     private static final Setting<String> REGION =

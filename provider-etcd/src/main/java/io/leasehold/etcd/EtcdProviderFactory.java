@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.Tls;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ContainerThreads;
@@ -34,7 +35,10 @@ import javax.net.ssl.SSLContext;
  *
  * <p>At the opening etcd has to commit one Txn; the versions and the number of the members are asked for, and capabilities that
  * they do not give are withdrawn.
+ *
+ * @hidden
  */
+@Internal
 public final class EtcdProviderFactory extends RecordStoreFactory {
 
     private static final StoreFeatures FEATURES = StoreFeatures.builder()

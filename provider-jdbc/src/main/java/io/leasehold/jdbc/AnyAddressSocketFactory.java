@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the drivers of PostgreSQL and MariaDB reach any address of a host name; they try only the first one. A socket connects to the address that worked
  * last. If that fails, the next socket tries the next address. Public because a driver creates it by name.
+ *
+ * @hidden
  */
 @Internal
 public final class AnyAddressSocketFactory extends SocketFactory {

@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.ProviderTraits.WaitBound;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
@@ -16,7 +17,10 @@ import java.util.Set;
 /**
  * Leases in a SQL database: {@code jdbc:postgresql://host/database?user=app&password=secret}. This is the driver's own URL. The driver gets it as
  * it is, without the provider's settings. {@code postgres://app:secret@host/database} and its like are translated.
+ *
+ * @hidden
  */
+@Internal
 public final class JdbcProviderFactory extends RecordStoreFactory {
 
     private static final StoreFeatures FEATURES = StoreFeatures.builder()

@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.Tls;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
@@ -18,7 +19,10 @@ import java.util.function.Function;
 /**
  * Leases in the Lease objects of a Kubernetes cluster. In a pod, the URI is {@code kubernetes:}. Elsewhere it names server and credentials:
  * {@code kubernetes://host:6443/namespace?tls-ca=FILE&token-file=FILE}.
+ *
+ * @hidden
  */
+@Internal
 public final class KubernetesProviderFactory extends RecordStoreFactory {
 
     private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(Duration.ofSeconds(15));

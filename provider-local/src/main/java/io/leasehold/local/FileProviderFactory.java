@@ -7,6 +7,7 @@ import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.Internal;
 import io.leasehold.local.FileRecordStore.Durability;
 import io.leasehold.local.LeaseDirectory.Disk;
 import io.leasehold.recordstore.RecordStore;
@@ -35,7 +36,10 @@ import java.util.function.BiConsumer;
  * small file, and an empty one to lock, until it is forgotten.
  *
  * <p>Not for network file systems, two hosts, or copies of the directory.
+ *
+ * @hidden
  */
+@Internal
 public final class FileProviderFactory extends RecordStoreFactory {
 
     private static final Setting<FileSystems> FILESYSTEM = Setting.choice(

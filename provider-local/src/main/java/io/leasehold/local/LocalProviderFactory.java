@@ -4,6 +4,7 @@ import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderTraits.WaitBound;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
@@ -29,7 +30,10 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>The state of a name stays for the life of the JVM, also after its last client closed: one record per key, about half a
  * kilobyte each, until the key is forgotten. "JVM" means the class loader of this class: two copies of this library in one JVM do not see each other.
+ *
+ * @hidden
  */
+@Internal
 public final class LocalProviderFactory extends RecordStoreFactory {
 
     private static final StoreFeatures FEATURES = StoreFeatures.builder()

@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.Tls;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
@@ -14,7 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** Leases in a collection of MongoDB. The URI is a connection string: {@code mongodb://h1,h2,h3/database} or {@code mongodb+srv://cluster/database}. */
+/**
+ * Leases in a collection of MongoDB. The URI is a connection string: {@code mongodb://h1,h2,h3/database} or {@code mongodb+srv://cluster/database}.
+ *
+ * @hidden
+ */
+@Internal
 public final class MongoProviderFactory extends RecordStoreFactory {
 
     static final Setting<String> DATABASE = Setting.text(

@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
@@ -22,7 +23,10 @@ import software.amazon.awssdk.services.s3.S3Client;
 /**
  * Leases in a bucket of S3, or of a server that speaks its protocol: {@code s3://bucket/folder?region=eu-west-1}. The SDK's own chain finds
  * the credentials (environment, web identity, profile, SSO, container, instance). A URI never carries them.
+ *
+ * @hidden
  */
+@Internal
 public final class S3ProviderFactory extends RecordStoreFactory {
 
     static final Setting<String> REGION =

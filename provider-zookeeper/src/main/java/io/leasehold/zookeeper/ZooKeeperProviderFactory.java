@@ -8,6 +8,7 @@ import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.TextFile;
 import io.leasehold.Tls;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
@@ -27,7 +28,10 @@ import org.apache.zookeeper.client.ZKClientConfig;
  * Leases in ZooKeeper: {@code zookeeper://host1:2181,host2:2181/path?namespace=prod}. One persistent znode per key holds
  * the record; sessions and ephemeral znodes decide nothing. An application that has a client of its own uses
  * {@link ZooKeeperLeases}.
+ *
+ * @hidden
  */
+@Internal
 public final class ZooKeeperProviderFactory extends RecordStoreFactory {
 
     static final String DEFAULT_NAMESPACE = "leasehold";

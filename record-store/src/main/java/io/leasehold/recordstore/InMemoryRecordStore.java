@@ -4,6 +4,7 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
+import io.leasehold.internal.Internal;
 import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Keeps records in the memory of this JVM: the store of {@code local:} and of the test doubles. No call blocks, and watchers are told on
  * the thread that writes.
+ *
+ * @hidden
  */
+@Internal
 public final class InMemoryRecordStore implements RecordStore {
 
     private final Table table;

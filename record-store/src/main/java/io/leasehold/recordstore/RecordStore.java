@@ -187,13 +187,21 @@ public interface RecordStore extends AutoCloseable {
             return new Stored(LeaseRecord.neverUsed(key), Version.ABSENT);
         }
 
-        /** {@return the same record, with an age that counts only from a restart of the server} */
+        /**
+         * {@return the same record, with an age that counts only from a restart of the server}
+         *
+         * @hidden
+         */
         @Internal
         public Stored withPartialAge() {
             return new Stored(record, version, age, true);
         }
 
-        /** {@return whether the store has told an age, and has not marked it as partial} */
+        /**
+         * {@return whether the store has told an age, and has not marked it as partial}
+         *
+         * @hidden
+         */
         @Internal
         public boolean hasWholeAge() {
             return !age.isZero() && !isAgePartial;

@@ -304,6 +304,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
          * {@link Capability#BATCHED_HEARTBEATS} are added unless they are withdrawn, and {@link Capability#INSTANT_TAKEOVER} if there is a witness.
          *
          * @param traits of the live back end
+         * @hidden
          */
         @Internal
         public Builder traits(ProviderTraits traits) {
@@ -317,6 +318,7 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
          *
          * @param rememberedKeys at least 1; above the number of leases this process holds at once
          * @throws IllegalArgumentException if it is below 1
+         * @hidden
          */
         @Internal
         public Builder rememberedKeys(int rememberedKeys) {

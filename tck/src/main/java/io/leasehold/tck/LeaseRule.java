@@ -1,6 +1,7 @@
 package io.leasehold.tck;
 
 import io.leasehold.Capability;
+import io.leasehold.internal.Internal;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -11,11 +12,14 @@ import org.junit.jupiter.api.Test;
 /**
  * A test of a rule of the contract. Several tests may prove one rule; it passes if all of them do. The test's name begins with the
  * rule's id: {@code r5_3_} for rule 5.3. A comment says what the name leaves open.
+ *
+ * @hidden
  */
 @Test
 @Documented
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
+@Internal
 public @interface LeaseRule {
 
     /** {@return the rule's id, as in {@code docs/SPEC.md}; for a rule of stores, S and a number} */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
 import io.leasehold.ProviderTraits;
+import io.leasehold.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +65,12 @@ public final class TckReport {
     /** What became of one test, and why; the detail is empty if it passed. */
     public record Test(String name, Outcome outcome, String detail) {}
 
-    /** What became of each test of one rule, or of one check of the history. */
+    /**
+     * What became of each test of one rule, or of one check of the history.
+     *
+     * @hidden
+     */
+    @Internal
     public record Rule(String id, LeaseRule.Level level, LeaseRule.Side side, List<Test> tests) {
 
         /** {@return the worst outcome of its tests} */
@@ -116,7 +122,12 @@ public final class TckReport {
         kit.knownTraits().ifPresent(known -> traits = known);
     }
 
-    /** {@return what became of each rule, by number; checks of the history that found something come last} */
+    /**
+     * {@return what became of each rule, by number; checks of the history that found something come last}
+     *
+     * @hidden
+     */
+    @Internal
     public synchronized List<Rule> rules() {
         return rules.values().stream()
                 .map(rule -> new Rule(rule.id(), rule.level(), rule.side(), List.copyOf(rule.tests())))

@@ -1,10 +1,16 @@
 package io.leasehold.tck;
 
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore.Stored;
 import java.util.Map;
 
-/** Makes small records for tests of stores. Each carries a text, so that a test can tell them apart. */
+/**
+ * Makes small records for tests of stores. Each carries a text, so that a test can tell them apart.
+ *
+ * @hidden
+ */
+@Internal
 public final class TestRecords {
 
     private static final String TEXT = "text";

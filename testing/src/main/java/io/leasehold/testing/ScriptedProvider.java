@@ -5,6 +5,7 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
@@ -22,7 +23,10 @@ import java.util.Map;
  * }</pre>
  *
  * <p>Thread-safe. Calls never block; a fault that takes time advances nothing by itself.
+ *
+ * @hidden
  */
+@Internal
 public final class ScriptedProvider extends FlakyProvider {
 
     private final InMemoryRecordStore store;

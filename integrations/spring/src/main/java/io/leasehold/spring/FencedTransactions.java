@@ -4,6 +4,7 @@ import io.leasehold.Durations;
 import io.leasehold.Fence;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.JdbcFencingGate;
+import io.leasehold.internal.Internal;
 import io.leasehold.spring.internal.base.BeanProxies;
 import io.leasehold.spring.internal.jdbc.ConnectionFence;
 import io.leasehold.spring.internal.jdbc.FencedConnection;
@@ -51,7 +52,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *     return new FencedTransactions(key -> {});
  * }
  * }</pre>
+ * @hidden
  */
+@Internal
 public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPostProcessor
         implements TransactionExecutionListener {
 

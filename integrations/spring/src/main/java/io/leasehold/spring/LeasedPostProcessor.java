@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.Internal;
 import io.leasehold.spring.internal.base.BeanProxies;
 import io.leasehold.spring.internal.call.Admission;
 import io.leasehold.spring.internal.call.LeasedInterceptor;
@@ -64,7 +65,9 @@ import org.springframework.util.ClassUtils;
  *
  * <p>When the application stops, it first waits for the methods that run under a lease, for as long as Spring lets each phase of the shutdown take.
  * Calls go on getting their leases until Spring closes the client, which it does after it has destroyed the beans with such methods.
+ * @hidden
  */
+@Internal
 public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
         implements SmartLifecycle, SmartInitializingSingleton, ApplicationEventPublisherAware {
 

@@ -1,12 +1,18 @@
 package io.leasehold.spring;
 
 import io.leasehold.Lease;
+import io.leasehold.internal.Internal;
 import io.leasehold.spi.ThreadLeases;
 import io.leasehold.spring.internal.scope.Holding;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import java.util.Optional;
 
-/** Tells the adapter of ShedLock about {@link Leased} methods and Spring's transactions. Not for applications. */
+/**
+ * Tells the adapter of ShedLock about {@link Leased} methods and Spring's transactions. Not for applications.
+ *
+ * @hidden
+ */
+@Internal
 public final class SpringThreadLeases implements ThreadLeases {
 
     /** For {@link java.util.ServiceLoader}. */

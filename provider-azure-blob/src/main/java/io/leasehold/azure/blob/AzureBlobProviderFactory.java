@@ -4,6 +4,7 @@ import io.leasehold.Capability;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.ReadCosts;
@@ -16,7 +17,10 @@ import java.util.function.Function;
 /**
  * Leases in a container of Azure Blob Storage: {@code azure-blob://account/container/folder?identity=managed}. Keys, shared access signatures and
  * connection strings come from a file or from the environment. A URI never carries them.
+ *
+ * @hidden
  */
+@Internal
 public final class AzureBlobProviderFactory extends RecordStoreFactory {
 
     static final Setting<Integer> MAX_CONNECTIONS = maxConnections(64);

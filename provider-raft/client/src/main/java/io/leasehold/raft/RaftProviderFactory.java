@@ -20,7 +20,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Leases of a group of members that needs no other server: {@code raft://host1:9701,host2:9701,host3:9701}. */
+/**
+ * Leases of a group of members that needs no other server: {@code raft://host1:9701,host2:9701,host3:9701}.
+ *
+ * @hidden
+ */
+@Internal
 public final class RaftProviderFactory extends RecordStoreFactory {
 
     private static final Setting<Duration> SMALLEST_TTL = Setting.duration(
@@ -47,7 +52,11 @@ public final class RaftProviderFactory extends RecordStoreFactory {
         super("raft", features());
     }
 
-    /** {@return what the stores of a group have, wherever its members run} */
+    /**
+     * {@return what the stores of a group have, wherever its members run}
+     *
+     * @hidden
+     */
     @Internal
     public static StoreFeatures features() {
         return StoreFeatures.builder()
@@ -106,7 +115,11 @@ public final class RaftProviderFactory extends RecordStoreFactory {
         return new RaftProviderFactory().open(unused -> storeOf(group, smallestTtl, onClose), context);
     }
 
-    /** {@return the store below what {@link #over} returns} */
+    /**
+     * {@return the store below what {@link #over} returns}
+     *
+     * @hidden
+     */
     @Internal
     public static RecordStore storeOf(RaftGroup group, Duration smallestTtl, Runnable onClose) {
         return new RaftRecordStore(group, smallestTtl, onClose);

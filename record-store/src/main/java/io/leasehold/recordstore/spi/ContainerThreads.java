@@ -3,6 +3,7 @@ package io.leasehold.recordstore.spi;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.Watch;
+import io.leasehold.internal.Internal;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.Sweeper;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -21,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the threads of an application server clean. Some drivers leave thread locals on each thread that calls them. Such a thread
  * outlives the application, and its thread locals would keep all classes of the application in memory after a redeployment.
+ *
+ * @hidden
  */
+@Internal
 public final class ContainerThreads {
 
     /** gRPC ends its threads a second after its last channel. */

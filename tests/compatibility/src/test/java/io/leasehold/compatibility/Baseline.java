@@ -32,8 +32,8 @@ class Baseline {
         Build.run(new Build(testsWithReleasedClasses()).java(Surface.class.getName()))
                 .requireSuccess();
         for (Surface surface : Surface.values()) {
-            assertThat(Surface.breaks(before.get(surface), Files.readAllLines(surface.baseline())))
-                    .as("what this commit breaks of the former %s", surface.baseline())
+            assertThat(UpgradeSteps.of(checkout).missing(before.get(surface), Files.readAllLines(surface.baseline())))
+                    .as("what this commit breaks of the former %s without an upgrade step", surface.baseline())
                     .isEmpty();
         }
         Files.write(NewTypes.FILE, NewTypes.EMPTY);

@@ -2,6 +2,7 @@ package io.leasehold.compatibility;
 
 import static java.util.stream.Collectors.joining;
 
+import io.leasehold.internal.Internal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Constructor;
@@ -25,7 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.asm.ClassReader;
 
-/** Lists the types and members that other packages can name. Inherited members count, so a member may move to a supertype. */
+/** Lists the types and members that other packages can name, unless they are marked {@link Internal}. Inherited members count, so a member may move to a supertype. */
 final class JavaSurface {
 
     /** Generated code: {@link RaftSurface} lists what it is generated from. */
@@ -174,6 +175,7 @@ final class JavaSurface {
 
     private static boolean isCallable(Executable executable) {
         return isVisible(executable)
+                && !executable.isAnnotationPresent(Internal.class)
                 && Stream.of(executable.getParameterTypes()).allMatch(JavaSurface::isVisible);
     }
 
@@ -184,6 +186,7 @@ final class JavaSurface {
     private static boolean isVisible(Class<?> type) {
         return isVisible(type.getModifiers())
                 && !INTERNAL.matcher(type.getName()).find()
+                && !type.isAnnotationPresent(Internal.class)
                 && (type.getEnclosingClass() == null || isVisible(type.getEnclosingClass()));
     }
 

@@ -3,6 +3,7 @@ package io.leasehold.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import io.leasehold.internal.Internal;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -58,7 +59,7 @@ class JavaSurfaceTest {
             public class A { protected void m() {} } | public class A { public void m() {} }
             public class A { public void m() {} }    | public class A extends B {} class B { public void m() {} }
             public final class A {}                  | public class A {}
-            public interface A { void m(); }         | public interface A { @Deprecated default void m() {} default void n() {} }
+            public interface A { void m(); }         | public interface A { default void m() {} default void n() {} }
             public enum A { X }                      | public enum A { X, Y }
             public record A(int x) {}                | public record A(int x, int y) { public A(int x) { this(x, 0); } }
             public @interface A {}                   | public @interface A { int x() default 1; }
@@ -114,18 +115,73 @@ class JavaSurfaceTest {
         assertThat(surface("io.leasehold." + name, "public class A {}")).contains("." + name + ".A: class in test");
     }
 
+    @Test
+    void whatIsMarkedInternalIsNoPromise() throws Exception {
+        assertThat(surface("@Internal public class A { public class B {} }")).isEmpty();
+        assertThat(
+                        surface(
+                                "public class A { @Internal public A(int i) {} public A() {} @Internal public void m() {} @Internal public class B {} }"))
+                .isEqualTo(surface("public class A {}"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            public class A { public void m() {} }   | public class A {}                 | `A.m`   | `A`
+            public class A { public void m() {} }   | class A {}                        | `A`     | `Any` and A
+            public class A { public class B {} }    | public class A {}                 | `A.B`   | `A`
+            public interface A {}                   | public interface A { void m(); }  | `A.m`   | `m`
+            public enum A { X, Y }                  | public enum A { X }               | `A.Y`   | `A.X`
+            public record A(int x) {}               | public record A(int x, int y) {}  | `new A` | `A`
+            """)
+    void aBreakNeedsAStepThatNamesIt(String released, String today, String step, String tooLittle) throws Exception {
+        List<String> before = surface(released);
+        List<String> now = surface(today);
+        assertThat(steps("### Upgrade from 12345678\n\n* Replace\n  " + step).missing(before, now))
+                .isEmpty();
+        assertThat(List.of(
+                        "### Upgrade from 12345678\n\n* " + tooLittle,
+                        "### Upgrade from 12345678\n\n### Features\n\n* " + step,
+                        "### Upgrade from 00000000\n\n* " + step))
+                .allSatisfy(changelog -> assertThat(steps(changelog).missing(before, now))
+                        .isNotEmpty()
+                        .allMatch(problem -> problem.endsWith("in one upgrade step")));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            leasehold exec: --wait VALUE   | leasehold exec: --help | `exec --wait`               | `exec --wait-for-background`
+            leasehold: exit code 65        | leasehold: --help      | `leasehold`: `exit code 65` | `leasehold`: `exit code 64`
+            redis: tls can be OFF          | redis: tls             | `redis:` and `tls`          | `redis:`
+            leasehold.ttl: default 15s     | leasehold.ttl: type    | `leasehold.ttl`             | `leasehold.uri`
+            """)
+    void anOptionOrASettingNeedsAStepToo(String gone, String stays, String step, String tooLittle) {
+        String heading = "### Upgrade from 12345678\n* ";
+        assertThat(steps(heading + step).missing(List.of(gone, stays), List.of(stays)))
+                .isEmpty();
+        assertThat(steps(heading + tooLittle).missing(List.of(gone, stays), List.of(stays)))
+                .hasSize(1);
+    }
+
+    private static UpgradeSteps steps(String changelog) {
+        return new UpgradeSteps(changelog, "1234567890");
+    }
+
     private List<String> surface(String source) throws Exception {
         return surface("io.leasehold", source);
     }
 
     private List<String> surface(String packageName, String source) throws Exception {
         Path classes = Files.createTempDirectory(directory, "classes");
-        Path file = Files.writeString(classes.resolve("A.java"), "package " + packageName + "; " + source);
-        String[] arguments = {"-proc:none", "-cp", classes.toString(), "-d", classes.toString(), file.toString()};
+        Path file = Files.writeString(
+                classes.resolve("A.java"),
+                "package " + packageName + "; import io.leasehold.internal.Internal; " + source);
+        String[] arguments = {
+            "-proc:none", "-cp", System.getProperty("java.class.path"), "-d", classes.toString(), file.toString()
+        };
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
                 .isZero();
         try (URLClassLoader loader =
-                new URLClassLoader(new URL[] {classes.toUri().toURL()}, null)) {
+                new URLClassLoader(new URL[] {classes.toUri().toURL()}, Internal.class.getClassLoader())) {
             return JavaSurface.of("test", PublishedModule.classesIn(classes), loader);
         }
     }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The reviewed list of the public types that no release has. A public type is a promise for ever, so none may appear by accident. */
+/** The reviewed list of the public types that no release has. A public type is a promise, so none may appear by accident. */
 final class NewTypes {
 
     static final Path FILE = Surface.BASELINE.resolve("new-types.txt");
@@ -18,7 +18,7 @@ final class NewTypes {
     /** What the file has after a release. */
     static final List<String> EMPTY = List.of(
             "# The public types that were added since the last release, one a line, such as io.leasehold.recipe.Permits$Builder.",
-            "# Each is a promise for ever: add it only if users need it. build/baseline empties this list.");
+            "# Each is a promise: add it only if users need it. build/baseline empties this list.");
 
     /** The line of a {@link Surface} that declares a type. Java types are generated from messages and enums. */
     private static final Pattern TYPE = Pattern.compile("(\\S+): ((class|interface)(<.*>)? in \\S+|message|enum)");

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What programs can depend on, listed from the class path with one fact a line. {@code OWNER: TEXT} is something that we offer, and must stay.
- * {@code OWNER: ! TEXT} is something that we demand, such as an abstract method; a released owner must get no more of these.
+ * What programs can depend on, listed from the class path with one fact a line. {@code OWNER: TEXT} is something that we offer.
+ * {@code OWNER: ! TEXT} is something that we demand, such as an abstract method; one more of these breaks the users of a released owner.
  */
 enum Surface {
     JAVA(JavaSurface::ofPublishedModules),

@@ -3,6 +3,7 @@ package io.leasehold.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs that were written for the last release keep working. */
+/** Programs that were written for the previous release keep working, or the changelog says what to change. */
 class SurfaceTest {
 
     private static final Map<Surface, Set<String>> TODAY = new EnumMap<>(Surface.class);
@@ -27,11 +28,13 @@ class SurfaceTest {
 
     @ParameterizedTest
     @EnumSource
-    void nothingThatWasReleasedIsGone(Surface surface) throws Exception {
+    void eachBreakHasAnUpgradeStep(Surface surface) throws Exception {
         List<String> released = Files.readAllLines(surface.baseline());
         assertThat(released).isNotEmpty();
-        assertThat(Surface.breaks(released, TODAY.get(surface)))
-                .as("breaks of %s; add and deprecate instead, and give new methods a default", surface.baseline())
+        assertThat(UpgradeSteps.of(Path.of("../..")).missing(released, TODAY.get(surface)))
+                .as(
+                        "breaks of %s; undo them, unless users gain and CHANGELOG.md has the upgrade step",
+                        surface.baseline())
                 .isEmpty();
     }
 

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.leasehold.internal.Internal;
 import io.leasehold.spi.ProviderBuilder;
 import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
@@ -326,7 +327,7 @@ class ArchitectureTest {
     }
 
     private static ArchRule arrows(String from, List<String> to) {
-        DescribedPredicate<JavaClass> allowed = in(from);
+        DescribedPredicate<JavaClass> allowed = in(from).or(JavaClass.Predicates.equivalentTo(Internal.class));
         for (String target : to) {
             allowed = allowed.or(in(target));
         }

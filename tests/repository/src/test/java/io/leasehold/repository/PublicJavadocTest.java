@@ -23,6 +23,23 @@ class PublicJavadocTest {
         assertThat(files.stream().flatMap(PublicJavadocTest::citationsIn)).isEmpty();
     }
 
+    @Test
+    void whatIsMarkedInternalIsHidden() {
+        List<Path> marked = MainSources.files("*", "provider-raft/*", "integrations/*").stream()
+                .filter(file -> MainSources.code(file).contains("@Internal")
+                        && !MainSources.code(file).matches("(?s)package [\\w.]*\\binternal\\b.*"))
+                .toList();
+        assertThat(marked)
+                .anyMatch(file -> file.endsWith("Durations.java"))
+                .allSatisfy(file -> assertThat(count("@hidden", file))
+                        .as("@hidden in %s", file)
+                        .isEqualTo(count("@Internal", file)));
+    }
+
+    private static long count(String word, Path file) {
+        return MainSources.find(word + "\\b", MainSources.text(file)).count();
+    }
+
     private static boolean isPublished(Path file) {
         return file.endsWith("package-info.java") || MainSources.text(file).contains("\npublic ");
     }

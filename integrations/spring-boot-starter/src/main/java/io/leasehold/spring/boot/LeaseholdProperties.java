@@ -2,6 +2,7 @@ package io.leasehold.spring.boot;
 
 import io.leasehold.Capability;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.Internal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +36,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param useSpringRedis whether the leases are kept in the Redis that spring.data.redis or a service connection names
  * @param groupShortLivedKeys whether short-lived keys share the meters of their group, such as that of all orders
  * @param strict whether probable mistakes stop the application at its start, instead of being logged as warnings
+ * @hidden
  */
 @ConfigurationProperties("leasehold")
+@Internal
 public record LeaseholdProperties(
         @Nullable String uri,
         @DefaultValue Map<String, String> settings,

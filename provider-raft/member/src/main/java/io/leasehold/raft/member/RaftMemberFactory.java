@@ -4,13 +4,19 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
+import io.leasehold.internal.Internal;
 import io.leasehold.raft.RaftProviderFactory;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.io.IOException;
 import java.util.List;
 
-/** Starts a member in this process, which ends with its provider: {@code raft-member:?id=n1&peers=…&directory=…}. */
+/**
+ * Starts a member in this process, which ends with its provider: {@code raft-member:?id=n1&peers=…&directory=…}.
+ *
+ * @hidden
+ */
+@Internal
 public final class RaftMemberFactory extends RecordStoreFactory {
 
     /** For {@link java.util.ServiceLoader}. */
