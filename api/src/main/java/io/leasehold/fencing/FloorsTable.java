@@ -16,7 +16,7 @@ import java.util.Objects;
  * Keeps the {@link Floors} of a JDBC gate. All of them are in one row, so that a transaction with an old snapshot fails at that row and cannot
  * overlook a new prefix.
  *
- * <p>The column {@value #MARK} of the gate's table says that this table exists. An insert must name the column. An older build knows no floors and does not
+ * <p>The column {@value #MARK} of the gate's table says that this table exists. An insert must name the column. A gate that has not seen the pruning does not
  * name it, so it cannot bring a pruned key back.
  */
 final class FloorsTable {

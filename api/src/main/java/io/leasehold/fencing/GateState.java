@@ -15,8 +15,8 @@ import java.util.zip.CRC32C;
  * What one file of a {@link GateTree} says, as text: a header, one line {@link Fence#text()} per key, and the CRC32C of all bytes
  * before the last line. Every line ends with a newline, so that any truncation is noticed.
  *
- * <p>A root that is neither split nor pruned has the header {@code leasehold-gate 1}. All other files have {@code leasehold-gate 2}, which older builds
- * refuse. Their second line is {@code leaf /NODE} or {@code split /NODE}, and the {@link Floors} follow it.
+ * <p>A root that is neither split nor pruned has the header {@code leasehold-gate 1}. All other files have {@code leasehold-gate 2}.
+ * Their second line is {@code leaf /NODE} or {@code split /NODE}, and the {@link Floors} follow it.
  *
  * @param node how the hashes of its keys begin; empty for the root
  * @param isSplit whether its keys are in its children

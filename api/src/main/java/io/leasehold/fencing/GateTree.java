@@ -36,7 +36,7 @@ final class GateTree {
 
     static final String ROOT = "";
 
-    /** What format 1 holds. Up to here, an older build can share the file. */
+    /** The most keys that a file in format 1 holds. */
     static final int MAX_ROOT_KEYS = 1024;
 
     static final int MAX_LEAF_KEYS = 128;

@@ -30,8 +30,8 @@ final class JdbcEntries implements Pruning.Entries {
         this.gate = gate;
     }
 
-    /** Tries the insert of an older build, because a server may accept a constraint and ignore it. */
-    void requireOlderBuildsKeptOut() throws SQLException {
+    /** Tries the insert of a gate that has not seen the pruning, because a server may accept a constraint and ignore it. */
+    void requireUnmarkedInsertsRefused() throws SQLException {
         if (!new FloorsTable(sql).exists() || acceptsUnmarkedInsert()) {
             throw new UnsafeBackendException(
                     SharedPhrases.UNPREPARED_GATE_TABLE,

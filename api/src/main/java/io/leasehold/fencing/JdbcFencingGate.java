@@ -156,7 +156,7 @@ public final class JdbcFencingGate implements FencingGate {
         turnOnAutoCommitOfServer(connection);
         JdbcFencingGate gate = new JdbcFencingGate(connection, PRUNER_SECONDS);
         gate.floors.create();
-        new JdbcEntries(gate.sql, gate).requireOlderBuildsKeptOut();
+        new JdbcEntries(gate.sql, gate).requireUnmarkedInsertsRefused();
     }
 
     /**
@@ -175,7 +175,7 @@ public final class JdbcFencingGate implements FencingGate {
         turnOnAutoCommitOfServer(connection);
         JdbcFencingGate gate = sql.timeoutSeconds() > 0 ? this : new JdbcFencingGate(connection, PRUNER_SECONDS);
         JdbcEntries entries = new JdbcEntries(gate.sql, gate);
-        entries.requireOlderBuildsKeptOut();
+        entries.requireUnmarkedInsertsRefused();
         return Pruning.run(entries, leases, prefix);
     }
 

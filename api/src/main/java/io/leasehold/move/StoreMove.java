@@ -37,7 +37,7 @@ public final class StoreMove {
 
     private static final String GUESS = "warning: nothing confirms that this is the old store of the move: ";
 
-    /** Clients that move read the step at least every two seconds. One of the third release that has missed it loses its leases. */
+    /** Clients that move read the step at least every two seconds. */
     private static final Duration UNTIL_ALL_KNOW = Duration.ofSeconds(3);
 
     private final MoveParty old;

@@ -38,7 +38,7 @@ record Replica(String arn, String id) {
         if (writer.isEmpty() || writer.equals(id)) {
             return record;
         }
-        boolean isCopy = origin.filter(text -> text.endsWith(" " + writer)) // older clients do not update it
+        boolean isCopy = origin.filter(text -> text.endsWith(" " + writer)) // a stored origin may be out of date
                 .map(text -> text.substring(0, text.lastIndexOf(' ')))
                 .filter(other -> !isOtherRegion(other))
                 .isPresent();

@@ -50,7 +50,7 @@ class GlobalTableTest {
         return replica("west", "us-west-2", "leases");
     }
 
-    /** It writes and checks only the id in the record, as older clients do on any table. */
+    /** It writes and checks only the id in the record. */
     private LeaseClient ofOneRegion(String id) {
         return open(id, "us-east-1", "leases", "");
     }

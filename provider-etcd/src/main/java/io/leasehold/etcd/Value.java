@@ -18,7 +18,7 @@ final class Value {
     private static final int CHECKSUM = 4;
     private static final int SHOWN = 40;
 
-    /** Earlier versions wrote this line before the record, with the checksum in hexadecimal digits. */
+    /** A stored value may have this line before the record, with the checksum in hexadecimal digits. */
     private static final String EARLIER = "leasehold-etcd 1 crc32c=";
 
     private static final int EARLIER_LINE = EARLIER.length() + 2 * CHECKSUM + 1;

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SqlGateContract extends FencingGateTck {
 
-    /** How commit 1a1d4582 admits a key without a row. */
+    /** How a gate that has not seen the pruning admits a key without a row. */
     private static final String OLD_INSERT = "INSERT INTO leasehold_gate (lease_key, term, generation, lease_id)"
             + " VALUES ('order/1', 1, 1, '00000000000000000000000000000001')";
 

@@ -52,7 +52,7 @@ class SynchronousStandbyTest {
             assertThat(turn).isNotDone();
             LeaseRecord granted = record(holder);
             assertThat(granted.claim())
-                    .as("the claim, which makes earlier builds confirm it too")
+                    .as("the claim, which makes the waiter confirm its grant")
                     .isLessThan(granted.ttl());
             requireStandby(server, "");
             assertThat(turn.join().token()).isGreaterThan(held.token());

@@ -153,7 +153,7 @@ public final class FileProviderFactory extends RecordStoreFactory {
         return path;
     }
 
-    /** Earlier builds took a space or a line end behind a URI for a part of the name. A new directory beside theirs would restart the tokens. */
+    /** Refuses a new directory beside one whose name also has a space or a line end from its URI, because the tokens would start again. */
     private static void requireNoTwin(Path path) {
         for (Path part = path; part != null && !Files.exists(part); part = part.getParent()) {
             for (String end : List.of("\r", " ", "\n", "\r\n")) {

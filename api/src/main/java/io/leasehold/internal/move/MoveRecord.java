@@ -90,7 +90,7 @@ public record MoveRecord(
         if (step == Step.ABORTED) {
             attributes.put("aborted", id);
         }
-        // the third release knows no abort: it must see no move, or one that keeps its clients out of a closed store
+        // an aborted move is stored as no move, or as one that keeps clients out of a closed store
         if (step != Step.ABORTED || staysClosed()) {
             attributes.put("move", id);
             attributes.put("step", (oldLeads() ? Step.BOTH : step).name());
@@ -110,7 +110,7 @@ public record MoveRecord(
         return new MoveRecord(id, isTarget, next, term, source, next == Step.SWITCHED ? Optional.empty() : before);
     }
 
-    /** {@return the same move with that address of the old store, unless it has one} The third release recorded none. */
+    /** {@return the same move with that address of the old store, unless it has one} A stored move may lack it. */
     public MoveRecord from(String address) {
         return source.isEmpty() ? new MoveRecord(id, isTarget, step, term, address, before) : this;
     }

@@ -22,7 +22,7 @@ class ExecLimitTest {
 
     static Stream<Sample> samples() throws IOException {
         return Sample.all().stream()
-                .filter(sample -> sample.store().equals("file") && sample.isOfFourthReleaseOrLater());
+                .filter(sample -> sample.store().equals("file") && sample.isOfFourthScenarioOrLater());
     }
 
     private static LeaseRecord limitedIn(String uri) throws InterruptedException {

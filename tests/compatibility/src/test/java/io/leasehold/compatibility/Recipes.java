@@ -67,7 +67,7 @@ final class Recipes {
         try (LeaseClient client = inMemory(records, permit.expiresAt().minus(permit.ttl()))) {
             new Recipes(client, records).permitCountsMustAgree();
         }
-        if (sample.isOfThirdReleaseOrLater()) {
+        if (sample.isOfThirdScenarioOrLater()) {
             LeaseRecord changing =
                     store.inspect(PREFIX + "changing/~permits/permit-0").orElseThrow();
             try (LeaseClient client = inMemory(records, changing.expiresAt().minus(changing.ttl()))) {
@@ -76,7 +76,7 @@ final class Recipes {
                 recipes.closedSeatsAreSkippedUntilTheyOpenAgain();
             }
         }
-        if (sample.isOfFourthReleaseOrLater()) {
+        if (sample.isOfFourthScenarioOrLater()) {
             anEarlyRunIsNotRepeated(store.inspect(PREFIX + "early").orElseThrow(), then);
         }
     }

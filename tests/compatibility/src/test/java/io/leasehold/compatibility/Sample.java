@@ -39,7 +39,7 @@ record Sample(String commit, String store) {
 
     private static final Set<String> EARLY = Set.of("67697c39", "1a1d4582", "1b8e75a0");
     private static final Set<String> OF_SECOND_SCENARIO = Set.of("d1fec402", "def7767d");
-    private static final String THIRD_RELEASE = "3ab54918";
+    private static final String OF_THIRD_SCENARIO = "3ab54918";
 
     static List<Sample> all() throws IOException {
         try (Stream<Path> directories = Files.walk(DATA, 2)) {
@@ -59,21 +59,21 @@ record Sample(String commit, String store) {
     }
 
     /** Whether the scenario had manifests, moves, closed seats and permits whose number changes. */
-    boolean isOfThirdReleaseOrLater() {
+    boolean isOfThirdScenarioOrLater() {
         return !isEarly() && !OF_SECOND_SCENARIO.contains(commit);
     }
 
     /** Whether the scenario had the gates in MongoDB and DynamoDB, an aborted move, lasting revocations, an early run and {@code exec}. */
-    boolean isOfFourthReleaseOrLater() {
-        return isOfThirdReleaseOrLater() && !commit.equals(THIRD_RELEASE);
+    boolean isOfFourthScenarioOrLater() {
+        return isOfThirdScenarioOrLater() && !commit.equals(OF_THIRD_SCENARIO);
     }
 
     boolean hasDatabaseGate() {
-        return isOfFourthReleaseOrLater() && DatabaseGate.STORES.contains(store);
+        return isOfFourthScenarioOrLater() && DatabaseGate.STORES.contains(store);
     }
 
     boolean hasManifest() {
-        return isOfThirdReleaseOrLater() && ManifestScenario.STORES.contains(store);
+        return isOfThirdScenarioOrLater() && ManifestScenario.STORES.contains(store);
     }
 
     /** MinIO ignores the condition of a deletion, so no key is forgotten there. */

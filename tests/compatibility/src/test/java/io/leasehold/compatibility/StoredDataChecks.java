@@ -36,7 +36,7 @@ abstract class StoredDataChecks {
     private Path work;
 
     /** The samples in today's formats. */
-    private static final Predicate<Sample> RECENT = Sample::isOfFourthReleaseOrLater;
+    private static final Predicate<Sample> RECENT = Sample::isOfFourthScenarioOrLater;
 
     void openRecent(String name, Path server) throws Exception {
         openAll(name, server, RECENT);
@@ -72,13 +72,13 @@ abstract class StoredDataChecks {
                 Recipes.requireRespected(sample, client);
                 requireCleanupRespected(sample, client);
             }
-            if (sample.isOfFourthReleaseOrLater()) {
+            if (sample.isOfFourthScenarioOrLater()) {
                 requireRevocationsShown(client);
             }
             assertThatThrownBy(() -> client.acquire(LeaseSpec.of("term").term(6), Sample.TIMEOUT))
                     .isInstanceOf(LeaseFencedException.class);
             next = sample.requireHigherTokens(client, LeaseSpec::latestTerm);
-            if (sample.isOfFourthReleaseOrLater()) {
+            if (sample.isOfFourthScenarioOrLater()) {
                 requireRevocationsLastOneGrant(client);
             }
         }

@@ -32,9 +32,9 @@ class StoredMovesTest {
 
     static Stream<Arguments> moves() throws IOException {
         return Sample.all().stream()
-                .filter(sample -> sample.store().equals("file") && sample.isOfThirdReleaseOrLater())
+                .filter(sample -> sample.store().equals("file") && sample.isOfThirdScenarioOrLater())
                 .flatMap(sample -> Stream.of(State.values())
-                        .filter(state -> state != State.ABORTED || sample.isOfFourthReleaseOrLater())
+                        .filter(state -> state != State.ABORTED || sample.isOfFourthScenarioOrLater())
                         .map(state -> Arguments.of(sample, state)));
     }
 
@@ -84,7 +84,7 @@ class StoredMovesTest {
 
     static Stream<Sample> abortedMoves() throws IOException {
         return Sample.all().stream()
-                .filter(sample -> sample.store().equals("file") && sample.isOfFourthReleaseOrLater());
+                .filter(sample -> sample.store().equals("file") && sample.isOfFourthScenarioOrLater());
     }
 
     @ParameterizedTest

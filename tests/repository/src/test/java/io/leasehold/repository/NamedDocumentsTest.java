@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Messages, help texts and alerts name documents. Those of a release cannot be changed, so their paths must stay. */
+/** Messages, help texts and alerts name documents. Those of the previous release cannot be changed, so their paths must stay. */
 @NullMarked
 class NamedDocumentsTest {
 
@@ -26,7 +26,6 @@ class NamedDocumentsTest {
             docs/history-format.md                  | H9
             docs/RECORD.md                          | schema
             docs/SPEC.md                            | rules
-            docs/compatibility.md                   | migrate-redis-or-raft
             docs/operate/class-paths.md             | ServicesResourceTransformer
             docs/operate/upgrade.md                 | migrate-redis-or-raft
             docs/operate/upgrade.md                 | forget-keys

@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public record RunNote(Map<String, String> attributes, long generation, long readAt) {
 
-    /** The attribute that names the call which wrote the note: its time in milliseconds, a space, and a random number. Released clients ignore it. */
+    /** The attribute that names the call which wrote the note: its time in milliseconds, a space, and a random number. */
     public static final String CALL = "leasehold.call";
 
     /** A failover makes the generation jump. A larger gap than this therefore does not prove that another instance ran the job. */

@@ -31,7 +31,7 @@ record WorkerView(List<LeaseRecord> seats) {
 
     static final WorkerView EMPTY = new WorkerView(List.of());
 
-    /** Workers of earlier releases rank by the time of the grant. While there is one, all do. */
+    /** Ranks all seats by the time of their grant while one of them does not say since when its worker is there. */
     static WorkerView of(List<LeaseRecord> seats) {
         Comparator<LeaseRecord> byAge = seats.stream()
                         .allMatch(seat -> since(seat).isPresent())

@@ -135,7 +135,7 @@ final class ApplicationDatabase {
     Optional<Supplier<ProviderSettings.Builder>> settings(Set<String> overridden) {
         Optional<String> ofBean = bean.flatMap(ApplicationDatabase::urlOf);
         Optional<String> ofPool = pool().flatMap(ApplicationDatabase::urlOf);
-        // the property wins over a wrapped pool: instances of earlier releases have their leases there
+        // the property wins over a wrapped pool: running instances have their leases there
         boolean usesProperty = ofBean.isEmpty();
         if (usesProperty && configuredUrl().isEmpty()) {
             return Optional.empty(); // a wrapper may change the login or the schema, so its pool alone does not tell

@@ -286,7 +286,7 @@ class LateWritersTest {
         assertThat(one.balance(account)).isOne();
     }
 
-    /** Clients of the first release lock the gate for their whole transaction. */
+    /** Another writer may lock the gate for its whole transaction. */
     @Test
     void aWaitForTheGateHasALimit() throws Exception {
         int account = openAccount();

@@ -242,8 +242,7 @@ public final class RaftNodeConfig {
             String variable = setting.name().toUpperCase(Locale.ROOT).replace('-', '_');
             String value = environment.get("LEASEHOLD_RAFT_" + variable);
             if (value != null) {
-                // a file of variables with CRLF leaves a CR, and an earlier release may have made a directory of that
-                // name
+                // a file of variables with CRLF leaves a CR, which may be in the name of an existing directory
                 boolean exists = setting.equals(DIRECTORY) && Files.exists(Path.of(value, "member"));
                 values.put(setting.name(), exists ? value : value.strip());
             }

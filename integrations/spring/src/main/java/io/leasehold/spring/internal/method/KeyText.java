@@ -52,7 +52,7 @@ final class KeyText {
         return value == null ? Optional.empty() : converted(value).or(() -> Optional.of(ownText(value)));
     }
 
-    /** Spring's conversion comes first, even if its text is poor, because instances of earlier releases hold those keys. */
+    /** Spring's conversion comes first, even if its text is poor, because running instances hold those keys, and another text would be another key. */
     private Optional<String> converted(Object value) {
         ConversionService spring = DefaultConversionService.getSharedInstance();
         try {

@@ -71,7 +71,7 @@ public final class Admission {
         this.stored = log.last();
         this.storedDisks = Map.copyOf(log.disks());
         this.hasEntries = stored.getIndex() >= 0;
-        // commit 1a1d4582 did not note whether an empty disk may vote
+        // a directory without checked copies does not say whether an empty disk may vote
         this.identity = hasEntries || Files.exists(layout.copies()) ? identity : identity.incomplete();
     }
 

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongFunction;
 
 /**
- * Lets the leader decide each {@link Create} before it enters the log. The log gets a plain write or a read, which members of every release apply alike.
+ * Lets the leader decide each {@link Create} before it enters the log. The log gets a plain write or a read, which all members apply alike.
  *
  * <p>The leader's table shows what the write will meet if no earlier entry that is under way changes the record of the cleanup. That holds only within
  * one Raft term, and once the leader is ready. So the caller must not append the entry in another term than the one in which it was decided.

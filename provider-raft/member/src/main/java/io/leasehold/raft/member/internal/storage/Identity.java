@@ -17,7 +17,7 @@ import java.util.UUID;
  */
 public record Identity(String group, String member, String disk, boolean isComplete, long recovery) {
 
-    /** All lines of the file as commit 1a1d4582 wrote it. */
+    /** All lines of a file in the format without a checksum. */
     private static final Set<String> WITHOUT_CHECKSUM = Set.of("disk", "group", "member");
 
     /** An empty disk may have been wiped. */
