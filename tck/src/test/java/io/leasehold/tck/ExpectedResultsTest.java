@@ -124,6 +124,7 @@ class ExpectedResultsTest {
     void aRuleThatIsNotListedFailsAPartOfARunToo() {
         assertThatThrownBy(() -> checkUntested("r1_2_aSilent", Outcome.UNTESTED))
                 .hasMessageContaining("1.2");
+        assertThatThrownBy(() -> checkUntested("r10_13_", Outcome.UNTESTED)).hasMessageContaining("10.13");
     }
 
     @Test
