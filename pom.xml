@@ -793,16 +793,17 @@
               </annotationProcessorPaths>
             </configuration>
             <executions>
-              <!-- Off: serial (nobody serialises our exceptions). -->
+              <!-- Off: serial (nobody serialises our exceptions), and InvalidBlockTag, which refuses the standard tag @hidden. javac's doclint finds unknown tags instead. -->
               <execution>
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs>
                     <arg>-Werror</arg>
                     <arg>-Xlint:all,-serial</arg>
+                    <arg>-Xdoclint:syntax/private</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR ${error-prone.more}</arg>
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR -Xep:InvalidBlockTag:OFF ${error-prone.more}</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
