@@ -681,6 +681,8 @@
             <excludePackageNames>${javadoc.internal}</excludePackageNames>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
+            <!-- The pages "Use" would name the hidden types. -->
+            <use>false</use>
             <!-- By class path: not every library we use would do as a module. -->
             <legacyMode>true</legacyMode>
             <additionalJOptions>
@@ -793,14 +795,13 @@
               </annotationProcessorPaths>
             </configuration>
             <executions>
-              <!-- Off: serial (nobody serialises our exceptions), and InvalidBlockTag, which refuses the standard tag @hidden. javac's doclint finds unknown tags instead. -->
+              <!-- Off: serial (nobody serialises our exceptions), and InvalidBlockTag, which refuses the standard tag @hidden. Javadoc checks the tags of the public API. -->
               <execution>
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs>
                     <arg>-Werror</arg>
                     <arg>-Xlint:all,-serial</arg>
-                    <arg>-Xdoclint:syntax/private</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR -Xep:InvalidBlockTag:OFF ${error-prone.more}</arg>
@@ -991,7 +992,6 @@
               <outputDirectory>${project.basedir}/target/site-javadoc</outputDirectory>
               <staleDataPath>${project.basedir}/target/site-javadoc/stale-data.txt</staleDataPath>
               <doclint>none</doclint>
-              <use>false</use>
               <doctitle>Leasehold ${project.version}</doctitle>
               <windowtitle>Leasehold</windowtitle>
               <bottom><![CDATA[<a href="{@docRoot}/../index.html">The Leasehold manual</a>]]></bottom>

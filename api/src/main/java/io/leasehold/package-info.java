@@ -13,8 +13,7 @@
  * <p>The clocks of the hosts may show different times. They only have to run at nearly the same speed, see
  * {@link io.leasehold.LeaseSpec#margin(double)}.
  *
- * <p>Applications do not need {@code ProviderContext}, {@code Durations}, {@code Secrets}, {@code TextFile} and
- * {@code Tls}. These types serve providers.
+ * <p>Applications do not need {@code ProviderContext}, {@code TextFile} and {@code Tls}. These types serve providers.
  */
 @NullMarked
 package io.leasehold;

@@ -44,7 +44,11 @@ public final class TableGate {
 
     private final Table table;
 
-    /** Texts by name. Each write is durable when it returns. */
+    /**
+     * Texts by name. Each write is durable when it returns.
+     *
+     * @hidden
+     */
     public interface Table {
 
         /** Returns the latest value, never that of a replica or a cache. */

@@ -28,7 +28,11 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
             "(.+)/~(group|partitions|permits|readwrite)/(seat|size|permit|queue|writer|partition|view)-(0|[1-9][0-9]{0,3})",
             Pattern.DOTALL);
 
-    /** The recipes that derive keys. */
+    /**
+     * The recipes that derive keys.
+     *
+     * @hidden
+     */
     public enum Kind {
         /** {@link LeaseGroup} */
         GROUP,
@@ -40,7 +44,11 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
         READWRITE
     }
 
-    /** What a key is for. */
+    /**
+     * What a key is for.
+     *
+     * @hidden
+     */
     public enum Part {
         /** Held by a member of a group, a worker or a reader. */
         SEAT,

@@ -12,9 +12,6 @@
  * {@link io.leasehold.InvalidLeaseRecordException} for a record that it cannot read. If an answer is lost, the client
  * sends the same request again, so a repetition must be harmless. The client does the waiting and the retries, and
  * computes how long a lease is valid.
- *
- * <p>{@link io.leasehold.spi.ThreadLeases} is not for providers. It lets the integrations of two frameworks share the
- * leases of a thread.
  */
 @NullMarked
 package io.leasehold.spi;

@@ -32,6 +32,7 @@ public record CheckReport(
      * @param check the check that found it
      * @param message lease ids, tokens and times
      * @param events the events that show it
+     * @hidden
      */
     public record Violation(Check check, String message, List<Event> events) {
 

@@ -106,6 +106,7 @@ public final class LeaseHistory {
      * @param nanoTime when it happened, in nanoseconds of the common clock; only differences have a meaning
      * @param actor who saw or did it
      * @param entry what happened
+     * @hidden
      */
     public record Event(String source, long sequence, long nanoTime, Actor actor, Entry entry) {
 
@@ -114,7 +115,11 @@ public final class LeaseHistory {
                 .thenComparingLong(Event::sequence);
     }
 
-    /** A file is damaged or no history. Nothing of it was used. */
+    /**
+     * A file is damaged or no history. Nothing of it was used.
+     *
+     * @hidden
+     */
     public static final class HistoryFormatException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;

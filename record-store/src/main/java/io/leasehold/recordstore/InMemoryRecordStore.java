@@ -28,7 +28,11 @@ public final class InMemoryRecordStore implements RecordStore {
     private final LeaseClock clock;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
-    /** The records that several clients share, each through a store of its own. */
+    /**
+     * The records that several clients share, each through a store of its own.
+     *
+     * @hidden
+     */
     public static final class Table {
         private final Map<String, Row> rows = new ConcurrentHashMap<>();
         private final Map<String, List<Changes>> watchers = new ConcurrentHashMap<>();

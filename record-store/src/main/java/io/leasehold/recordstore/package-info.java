@@ -8,7 +8,7 @@
  * <p>The package is one algorithm, with a class for each call. These are its parts, of which only the first is public:
  *
  * <ul>
- *   <li><b>For the author of a store:</b> {@code RecordStore}, {@code StoreFeatures}, {@code RecordStoreProvider}, {@code InMemoryRecordStore}.
+ *   <li><b>For the author of a store:</b> {@code RecordStore}, {@code StoreFeatures}, {@code RecordStoreProvider}. Our tests and {@code local:} use {@code InMemoryRecordStore}.
  *   <li><b>From a call to reads and writes:</b> {@code Protocol}, {@code CasLoop}, {@code IdempotentRetries}.
  *   <li><b>The calls:</b> {@code AcquireCall}, {@code FirstAttempt}, {@code FirstGrant}, {@code HeartbeatCall}, {@code ReleaseCall}, {@code Joiner}.
  *   <li><b>What a provider has seen and sent:</b> {@code RecordCache}, {@code ExpiryTracker}, {@code OwnAttempts}, {@code NotificationFilter}.

@@ -34,7 +34,11 @@ public @interface LeaseRule {
     /** {@return the capabilities that a provider must declare for this test to run, and that are proved if it passes} */
     Capability[] proves() default {};
 
-    /** How binding a rule is. */
+    /**
+     * How binding a rule is.
+     *
+     * @hidden
+     */
     enum Level {
         /** Every provider keeps it. */
         REQUIRED,
@@ -44,7 +48,11 @@ public @interface LeaseRule {
         STOCHASTIC
     }
 
-    /** Who has to keep a rule. */
+    /**
+     * Who has to keep a rule.
+     *
+     * @hidden
+     */
     enum Side {
         /** The store below the provider. */
         STORE,

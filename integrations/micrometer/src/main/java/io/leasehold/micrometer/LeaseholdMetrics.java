@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * </table>
  *
  * <p>All keys of a recipe have one value of {@code lease.key}, such as {@code outbox/~partitions}. A function for groups gets that value. The leases that a
- * recipe {@linkplain RecipeKey#isInternal needs for itself} count only in {@code leasehold.acquire}, and when they are lost.
+ * recipe needs for itself count only in {@code leasehold.acquire}, and when they are lost.
  */
 public final class LeaseholdMetrics implements MeterBinder {
 

@@ -116,7 +116,7 @@ public abstract class RecordStoreFactory implements WriteLeaseProviderFactory {
         return around(() -> provider(ProviderSettings.of(scheme).build(), connector, context));
     }
 
-    /** Runs the opening, and may wrap its result. A factory whose driver leaves thread locals calls {@link ContainerThreads#clean} here. */
+    /** Runs the opening, and may wrap its result. A factory whose driver leaves thread locals removes them here. */
     protected WriteLeaseProvider around(Supplier<WriteLeaseProvider> opening) {
         return opening.get();
     }

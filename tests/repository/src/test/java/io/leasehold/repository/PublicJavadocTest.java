@@ -33,7 +33,7 @@ class PublicJavadocTest {
                 .anyMatch(file -> file.endsWith("Durations.java"))
                 .allSatisfy(file -> assertThat(count("@hidden", file))
                         .as("@hidden in %s", file)
-                        .isEqualTo(count("@Internal", file)));
+                        .isGreaterThanOrEqualTo(count("@Internal", file)));
     }
 
     private static long count(String word, Path file) {

@@ -68,6 +68,7 @@ public record LeaseholdProperties(
      * Certificates that the application has set up with {@code spring.ssl.bundle}.
      *
      * @param bundle the name of the SSL bundle; without it, the URI says whether there is TLS
+     * @hidden
      */
     public record Ssl(@Nullable String bundle) {}
 
@@ -76,6 +77,7 @@ public record LeaseholdProperties(
      *
      * @param ttl how long the key stays taken if its holder dies
      * @param minimumHold how long the key stays taken at the least
+     * @hidden
      */
     public record KeyProperties(
             @Nullable Duration ttl, @Nullable Duration minimumHold) {}
