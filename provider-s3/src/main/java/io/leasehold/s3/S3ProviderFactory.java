@@ -3,7 +3,6 @@ package io.leasehold.s3;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
 import io.leasehold.ProviderContext;
-import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.ProviderSettings.Setting;
 import io.leasehold.internal.Internal;
@@ -81,17 +80,6 @@ public final class S3ProviderFactory extends RecordStoreFactory {
                         .repeatAfter(S3Errors::isTransient)
                         .build());
         this.runners = runners;
-    }
-
-    /**
-     * The former name of the entry point.
-     *
-     * @deprecated use {@link S3Leases#using}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // the annotation is no dependency
-    public static ProviderOpener over(S3Client existing, String uri) {
-        return S3Leases.using(existing, uri);
     }
 
     @Override

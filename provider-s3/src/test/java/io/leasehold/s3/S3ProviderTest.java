@@ -102,7 +102,6 @@ class S3ProviderTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the released name
     void theApplicationsClientStaysOpen() throws Exception {
         try (S3Client s3 = server.client()) {
             try (LeaseClient leases = LeaseClient.builder()
@@ -111,7 +110,7 @@ class S3ProviderTest {
                 leases.acquire("report", LONG).close();
             }
             try (LeaseClient leases = LeaseClient.builder()
-                    .provider(S3ProviderFactory.over(s3, "s3://test/jobs"))
+                    .provider(S3Leases.using(s3, "s3://test/jobs"))
                     .open()) {
                 leases.acquire("invoices", LONG).close();
             }

@@ -40,11 +40,10 @@ class SessionTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the released name
     void aLeaseOutlivesTheSessionItWasGrantedIn() throws Exception {
         try (CuratorFramework curator = curator();
                 WriteLeaseProvider provider =
-                        ZooKeeperProvider.over(curator).namespace(namespace).open(Opened.context());
+                        ZooKeeperLeases.using(curator).namespace(namespace).open(Opened.context());
                 LeaseClient leases = LeaseClient.builder().provider(provider).open();
                 Lease lease = leases.tryAcquire(LeaseSpec.of("k").ttl(TTL)).orElseThrow()) {
             long session = zooKeeperOf(curator).getSessionId();
@@ -99,11 +98,10 @@ class SessionTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the released name
     void aPlainClientIsNotClosedAndItsEndIsNamed() throws Exception {
         ZooKeeper zk = Opened.admin(SERVER);
         WriteLeaseProvider provider =
-                ZooKeeperProvider.over(zk).namespace(namespace).open(Opened.context());
+                ZooKeeperLeases.using(zk).namespace(namespace).open(Opened.context());
         try (LeaseClient leases = LeaseClient.builder().provider(provider).open()) {
             leases.acquire("k").close();
         }
