@@ -83,6 +83,8 @@ final class CleanupSchedule {
             }
         } catch (LeaseException e) {
             LOG.info("keys that nobody uses could not be forgotten; trying again in an hour: {}", e.toString());
+        } catch (UnsupportedOperationException e) {
+            LOG.debug("the store has withdrawn FORGETS_KEYS during the cleanup", e);
         } catch (InterruptedException e) {
             return; // the client is closed
         }

@@ -4,6 +4,7 @@ import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.Forgotten;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordScan.Row;
@@ -120,7 +121,7 @@ final class Cleanup {
                         && !deletesSessions
                         && row.record().expiresAt().isAfter(began.minus(LONGEST_KEPT_SESSION))) {
                     deadSessions.add(row.record().key());
-                } else if (delete(row.stored(), alone)) {
+                } else if (delete(row.stored(), lease.get(), alone)) {
                     deleted.add(row.record().key());
                 }
             }
@@ -188,7 +189,7 @@ final class Cleanup {
         ReleaseResult unused = protocol.release(new ReleaseRequest(LeaseAdmin.CLEANUP, lease), step());
     }
 
-    private boolean delete(Stored stored, Deadline alone) throws InterruptedException {
+    private boolean delete(Stored stored, LeaseId lease, Deadline alone) throws InterruptedException {
         String key = stored.record().key();
         Duration left = Collections.min(List.of(step(), alone.left()));
         if (left.isZero()) {
@@ -197,8 +198,15 @@ final class Cleanup {
         }
         protocol.records.forget(key);
         String failure = "the record of '" + key + "' could not be deleted";
-        return RecordScan.answerOf(
-                failure,
-                () -> protocol.retries.send(left, timeout -> protocol.store.delete(key, stored.version(), timeout)));
+        try {
+            return RecordScan.answerOf(
+                    failure,
+                    () -> protocol.retries.send(
+                            left, timeout -> protocol.store.delete(key, stored.version(), timeout)));
+        } catch (LeaseException e) {
+            String reason = protocol.obstacleToForgetting().orElseThrow(() -> e);
+            release(lease); // another client may be able to delete
+            throw new UnsupportedOperationException("this client deletes no records: " + reason, e);
+        }
     }
 }

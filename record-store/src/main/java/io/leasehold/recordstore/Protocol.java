@@ -58,6 +58,7 @@ final class Protocol {
     /** Also if this client may not delete records: others may, or did. */
     final boolean mayHaveForgotten;
 
+    private final Supplier<ProviderTraits> traits;
     private final String incarnation;
     private volatile boolean wasLastUnknownKeyNew;
 
@@ -74,6 +75,12 @@ final class Protocol {
                 || settings.traits.withdrawn().containsKey(Capability.FORGETS_KEYS);
         this.incarnation = settings.incarnation;
         this.shortLived = new ShortLivedKeys(this, traits);
+        this.traits = traits;
+    }
+
+    /** Tells why the store has withdrawn {@link Capability#FORGETS_KEYS}, if it has. A store may find that out only at its first deletion. */
+    Optional<String> obstacleToForgetting() {
+        return Optional.ofNullable(traits.get().withdrawn().get(Capability.FORGETS_KEYS));
     }
 
     /**

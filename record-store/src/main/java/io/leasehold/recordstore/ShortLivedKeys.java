@@ -78,10 +78,13 @@ final class ShortLivedKeys implements Sweeper {
         if (forgetsKeys()) {
             add(new Freed(record.key(), last.version(), record.term(), record.generation(), 0));
         } else {
-            String reason = traits.get().withdrawn().get(Capability.FORGETS_KEYS);
-            warnOnce("the records of short-lived keys stay, because the provider lacks FORGETS_KEYS"
-                    + (reason == null ? "" : ": " + reason));
+            warnThatRecordsStay();
         }
+    }
+
+    private void warnThatRecordsStay() {
+        warnOnce("the records of short-lived keys stay, because the provider lacks FORGETS_KEYS"
+                + protocol.obstacleToForgetting().map(reason -> ": " + reason).orElse(""));
     }
 
     private boolean forgetsKeys() {
@@ -184,6 +187,12 @@ final class ShortLivedKeys implements Sweeper {
                 });
             }
             isDone = true;
+        } catch (LeaseException e) {
+            if (forgetsKeys()) {
+                throw e;
+            }
+            isDone = true; // the store has withdrawn the capability, so there is no later try
+            warnThatRecordsStay();
         } finally {
             if (!isDone) {
                 putBack(batch);
