@@ -1,6 +1,7 @@
 package io.leasehold.s3;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.spi.RequestRunner;
 import io.leasehold.spi.Deadline;
@@ -27,13 +28,13 @@ record DeletionProbe(S3RecordStore store, RequestRunner<S3Client> requests, Stri
                     S3Errors::isTransientAtOpening,
                     (s3, left) -> obstacle(s3, folder + "conditions-" + UUID.randomUUID()));
         } catch (LeaseUnavailableException e) {
-            if (e.getCause() instanceof S3Exception answer && !S3Errors.isTransient(answer)) {
+            if (e.getCause() instanceof S3Exception answer && S3Errors.isLasting(answer)) {
                 return Optional.of(String.valueOf(e.getMessage()));
             }
             throw e;
         } catch (S3Exception e) {
             if (S3Errors.isNotImplemented(e)) {
-                return Optional.of("the server does not implement the condition If-Match of deletions");
+                return Optional.of("the server does not implement " + SharedPhrases.NO_CONDITIONAL_DELETES);
             }
             throw e;
         }
@@ -47,8 +48,8 @@ record DeletionProbe(S3RecordStore store, RequestRunner<S3Client> requests, Stri
             return NO_CREATION;
         }
         if (delete(s3, object, ANOTHER)) {
-            return Optional.of(
-                    "the server ignores the condition If-Match of deletions, so it could delete a lease that is held");
+            return Optional.of("the server ignores " + SharedPhrases.NO_CONDITIONAL_DELETES
+                    + ", so it could delete a lease that is held");
         }
         if (!delete(s3, object, created.get())) {
             return Optional.of("the server refuses a deletion although its condition If-Match is met");

@@ -19,6 +19,10 @@ final class S3Errors {
     private static final int NOT_IMPLEMENTED = 501;
     private static final Set<Integer> TRANSIENT_STATUSES = Set.of(408, 500, 502, 503, 504);
 
+    /** These refuse every request, until the credentials are renewed. */
+    private static final Set<String> BAD_CREDENTIALS = Set.of(
+            "ExpiredToken", "InvalidToken", "TokenRefreshRequired", "InvalidAccessKeyId", "SignatureDoesNotMatch");
+
     private S3Errors() {}
 
     /** Tells whether the server has turned a request away for now. Only then is a record written again. */
@@ -38,6 +42,11 @@ final class S3Errors {
                     || code(answer).equals("RequestTimeout");
         }
         return isTurnedAway(error) || (Causes.include(error, IOException.class) && !Causes.isUnreachable(error));
+    }
+
+    /** Tells whether a refusal shows what the server can do, or what the client may do. */
+    static boolean isLasting(S3Exception answer) {
+        return !isTransient(answer) && !BAD_CREDENTIALS.contains(code(answer));
     }
 
     /** The opening also waits for a server that restarts. */

@@ -38,10 +38,7 @@ public final class S3ProviderFactory extends RecordStoreFactory {
             "The ttl of RedDB's processes, whose leases are taken over. All clients set it.");
     private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(Duration.ofSeconds(15));
     private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
-            "forget-keys",
-            Forgetting.OFF,
-            "On lets this client delete the records of unused keys, if the server deletes conditionally."
-                    + " For a store that is in use, first read docs/operate/upgrade.md.");
+            "forget-keys", Forgetting.ON, "Off keeps this client from deleting the records of unused keys.");
 
     private static final Setting<Integer> MAX_CONNECTIONS = maxConnections(64);
 
@@ -95,12 +92,16 @@ public final class S3ProviderFactory extends RecordStoreFactory {
                 settings.hosts().get(0),
                 (folder.isEmpty() ? "leases" : folder) + "/",
                 redDbTtl,
-                readCosts);
+                readCosts,
+                settings.get(FORGET_KEYS) == Forgetting.ON
+                        ? DeletionGuard.untested(context)
+                        : DeletionGuard.turnedOff(context));
         try {
             Deadline deadline = new Deadline(settings.get(CONNECT_TIMEOUT), LeaseClock.system());
             store.requireConditions(deadline);
-            if (settings.get(FORGET_KEYS) == Forgetting.ON) {
-                store.startForgetting(deadline);
+            // whoever asks for the cleanup may require its capability, which the client checks only at opening
+            if (settings.others(List.of()).containsKey(FORGET_KEYS.name())) {
+                store.testDeletions(deadline);
             }
             return store;
         } catch (Exception | Error e) {

@@ -7,8 +7,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
-import io.leasehold.internal.text.SharedPhrases;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.BlockingStore;
@@ -18,6 +19,7 @@ import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
@@ -45,8 +47,7 @@ final class S3RecordStore extends BlockingStore<S3Client> {
     private final ObjectNames names;
     private final Optional<Duration> redDbTtl;
     private final UnaryOperator<StoreFeatures.Builder> readCosts;
-    private volatile Optional<String> obstacleToForgetting = Optional.of("the cleanup is off by default; "
-            + SharedPhrases.CLEANUP_IS_OFF + " (for a folder that is in use, first read docs/operate/upgrade.md)");
+    private final DeletionGuard deletions;
 
     /**
      * Sends nothing yet.
@@ -58,8 +59,10 @@ final class S3RecordStore extends BlockingStore<S3Client> {
             String bucket,
             String folder,
             Optional<Duration> redDbTtl,
-            UnaryOperator<StoreFeatures.Builder> readCosts) {
+            UnaryOperator<StoreFeatures.Builder> readCosts,
+            DeletionGuard deletions) {
         super(requests);
+        this.deletions = deletions;
         this.readCosts = readCosts;
         this.bucket = bucket;
         this.writes = new ConditionalWrites(bucket);
@@ -73,16 +76,29 @@ final class S3RecordStore extends BlockingStore<S3Client> {
                 names.folder() + "conditions", "two clients could hold one lease", requests(), deadline);
     }
 
-    /** Lets this store delete records, if the server and the client's rights allow that without loss. */
-    void startForgetting(Deadline deadline) throws Exception {
-        obstacleToForgetting = new DeletionProbe(this, requests(), names.folder(), deadline).obstacle();
+    /** Finds out whether the server and the client's permissions allow deletions without loss, unless that is known. */
+    void testDeletions(Deadline deadline) throws Exception {
+        deletions.test(new DeletionProbe(this, requests(), names.folder(), deadline));
+    }
+
+    /** Has no advice, but tests deletions, so that whoever examines the store sees the capabilities that it really has. */
+    @Override
+    public List<String> advice(Duration timeout) throws InterruptedException {
+        try {
+            testDeletions(new Deadline(timeout, LeaseClock.system()));
+            return List.of();
+        } catch (InterruptedException | LeaseException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new LeaseUnavailableException("deletions in bucket '" + bucket + "' could not be tested: " + e, e);
+        }
     }
 
     @Override
     public StoreFeatures features(StoreFeatures declared) {
         StoreFeatures.Builder live = readCosts.apply(super.features(declared).toBuilder());
         // withdrawn, not left out: this client must follow the floor of those that delete
-        obstacleToForgetting.ifPresent(reason -> live.without(Capability.FORGETS_KEYS, reason));
+        deletions.obstacle().ifPresent(reason -> live.without(Capability.FORGETS_KEYS, reason));
         return live.build();
     }
 
@@ -121,12 +137,29 @@ final class S3RecordStore extends BlockingStore<S3Client> {
         return writes.put(s3, object, expected, content, timeout);
     }
 
-    /** Many records are also deleted one by one: that a server keeps the condition of one deletion says nothing about {@code DeleteObjects}. */
     @Override
-    protected boolean delete(S3Client s3, String key, Version expected, Duration timeout) {
-        obstacleToForgetting.ifPresent(reason -> {
+    public boolean delete(String key, Version expected, Duration timeout) throws Exception {
+        return super.delete(key, expected, requireSafeDeletions(timeout));
+    }
+
+    /** Deletes the records one by one: that a server keeps the condition of one deletion says nothing about {@code DeleteObjects}. */
+    @Override
+    public void deleteAll(Map<String, Version> expected, Duration timeout) throws Exception {
+        super.deleteAll(expected, requireSafeDeletions(timeout));
+    }
+
+    /** Returns the time that is left. Runs on the caller's thread, because the test needs a thread of the runner itself. */
+    private Duration requireSafeDeletions(Duration timeout) throws Exception {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        testDeletions(deadline);
+        deletions.obstacle().ifPresent(reason -> {
             throw new UnsupportedOperationException("this client deletes no records: " + reason);
         });
+        return deadline.required("the deletion");
+    }
+
+    @Override
+    protected boolean delete(S3Client s3, String key, Version expected, Duration timeout) {
         return remove(s3, names.of(key), expected, timeout);
     }
 

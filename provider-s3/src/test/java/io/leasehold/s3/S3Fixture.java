@@ -23,7 +23,8 @@ final class S3Fixture extends StoreFixture implements ServerProcessFixture {
     }
 
     private S3Fixture(S3Server server, FaultProxy proxy) {
-        super(new S3ProviderFactory(), S3Server.uri(proxy.address().getPort()));
+        // the TCK chooses its rules by the capabilities at opening, so the client has to test deletions then
+        super(new S3ProviderFactory(), S3Server.uri(proxy.address().getPort()) + "&forget-keys=on");
         this.server = server;
         this.proxy = proxy;
     }

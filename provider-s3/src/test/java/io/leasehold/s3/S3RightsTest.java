@@ -69,6 +69,7 @@ class S3RightsTest {
                 LeaseClient leases = open(s3);
                 LeaseClient other = open(s3)) {
             useEveryFeature(leases, other);
+            assertThat(leases.admin().advice(LONG)).isEmpty();
             assertThat(leases.traits().withdrawn()).containsOnlyKeys(Capability.FORGETS_KEYS);
             assertThatThrownBy(() ->
                             s3.deleteObject(delete -> delete.bucket("test").key("leases/conditions")))
@@ -99,6 +100,7 @@ class S3RightsTest {
         for (String key : List.of("shared", "imported")) { // an import raises the term of each key
             assertThat(other.admin().publishTerm(key, 2, LONG).term()).isEqualTo(2);
         }
+        assertThat(other.admin().advice(LONG)).isEmpty(); // tests deletions, although no record is old enough yet
         assertThatThrownBy(() -> other.admin().forget("", Duration.ZERO, LONG))
                 .isInstanceOf(UnsupportedOperationException.class);
     }
@@ -135,6 +137,22 @@ class S3RightsTest {
                             .contents())
                     .isEmpty();
             leases.tryAcquire("kept").orElseThrow().release();
+        }
+    }
+
+    @Test
+    void byDefaultAClientWithoutTheRightToDeleteLocksShortLivedKeys() throws Exception {
+        LeaseSpec order = LeaseSpec.of("order").shortLived();
+        try (S3Client s3 = clientWith(rightsOfTheReadme())) {
+            for (long generation = 1; generation <= 2; generation++) {
+                LeaseClient leases = open(s3);
+                try (leases;
+                        Lease lease = leases.tryAcquire(order).orElseThrow()) {
+                    assertThat(lease.token().generation()).isEqualTo(generation);
+                }
+                assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS))
+                        .contains("s3:DeleteObject");
+            }
         }
     }
 

@@ -20,8 +20,8 @@ import org.apache.zookeeper.data.Stat;
  * write checks a guard, and the transaction that deletes the znode breaks it. There are two kinds:
  *
  * <ul>
- *   <li>An <b>id</b> is the random name of an empty child. The znode's data repeat it, so one request reads both. Clients of the first release refuse such
- *       a znode, so it is created only in a namespace that forgets keys.
+ *   <li>An <b>id</b> is the random name of an empty child. The znode's data repeat it, so one request reads both. The format of {@link Layout#MARKER} has no such
+ *       child, so only a client that forgets keys creates it.
  *   <li>Any other znode is guarded by the <b>data version of its bucket</b>, which counts the deletions of such znodes. The deletion of a neighbour
  *       breaks this guard too, and the writer then renews it.
  * </ul>

@@ -23,7 +23,7 @@ record Layout(String root) {
     /** The data of the root: what is below it is ours. */
     static final byte[] MARKER = "leasehold-records 1\n".getBytes(StandardCharsets.UTF_8);
 
-    /** The data of a root whose keys may be forgotten. Clients of the first release refuse it: they would give such a key a token again. */
+    /** The data of a root whose keys may be forgotten. It keeps out a client that knows only {@link #MARKER}, which would repeat the tokens of a deleted key. */
     static final byte[] FORGETTING_MARKER = "leasehold-records 2\n".getBytes(StandardCharsets.UTF_8);
 
     private static final int BUCKETS = 256;

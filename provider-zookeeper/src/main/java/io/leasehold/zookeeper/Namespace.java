@@ -34,6 +34,7 @@ final class Namespace {
     private volatile List<ACL> acl;
     private volatile boolean isEnsemble = true;
     private volatile byte[] marker = Layout.MARKER;
+    private volatile boolean wantsToForget;
     private volatile boolean forgetsKeys;
     private volatile boolean allowsChildren;
 
@@ -54,11 +55,12 @@ final class Namespace {
         return isEnsemble;
     }
 
-    /** Whether any client has opened the namespace with {@code forget-keys=on}. */
-    boolean isCleanupOn() {
-        return Arrays.equals(marker, Layout.FORGETTING_MARKER);
+    /** False with {@code forget-keys=off}. */
+    boolean wantsToForget() {
+        return wantsToForget;
     }
 
+    /** Whether this client wants to delete records, and may. */
     boolean forgetsKeys() {
         return forgetsKeys;
     }
@@ -72,13 +74,14 @@ final class Namespace {
      * not tell the version of a server, so the one feature that older servers lack is tried. After a passing error, everything is done
      * again, which does no harm.
      *
-     * @param startsForgetting whether the operator says that no client of the first release is left. The namespace keeps that
+     * @param wantsToForget whether this client is to delete records. If so, the root gets {@link Layout#FORGETTING_MARKER}, and keeps it
      * @return what the servers do not give, each with the reason
      */
-    Map<Capability, String> prepare(boolean startsForgetting, Duration timeout) throws InterruptedException {
+    Map<Capability, String> prepare(boolean wantsToForget, Duration timeout) throws InterruptedException {
         String what = "opening " + layout.root();
         Deadline deadline = Connection.deadline(timeout);
-        marker = startsForgetting ? Layout.FORGETTING_MARKER : Layout.MARKER;
+        this.wantsToForget = wantsToForget;
+        marker = wantsToForget ? Layout.FORGETTING_MARKER : Layout.MARKER;
         connection.awaitFirst(what, deadline);
         try {
             return Retries.within(
@@ -109,7 +112,7 @@ final class Namespace {
                     Capability.SURVIVES_FAILOVER,
                     "the server " + SharedPhrases.NO_ENSEMBLE + ": it is no member of an ensemble");
         }
-        if (isCleanupOn()) {
+        if (wantsToForget) {
             obstacleToForgetting(zk, deadline).ifPresent(reason -> missing.put(Capability.FORGETS_KEYS, reason));
             forgetsKeys = !missing.containsKey(Capability.FORGETS_KEYS);
         }
@@ -117,6 +120,10 @@ final class Namespace {
     }
 
     private Optional<String> obstacleToForgetting(ZooKeeper zk, Deadline deadline) throws InterruptedException {
+        if (!Arrays.equals(marker, Layout.FORGETTING_MARKER)) {
+            return Optional.of("this client may not write the znode " + layout.root()
+                    + ", which must say that records are deleted; needed: the permission WRITE there");
+        }
         try {
             new Deletions(zk, guards, deadline).probe(layout.buckets().get(0), acl);
             return Optional.empty();
@@ -169,6 +176,10 @@ final class Namespace {
         try {
             deadline.await(Requests.all(zk, operations));
         } catch (CompletionException e) {
+            if (hasBuckets && Requests.is(Code.NOAUTH, e)) {
+                marker = Layout.MARKER; // the namespace can be used as it is, without deletions
+                return;
+            }
             if (!Requests.is(Code.NODEEXISTS, e) && !Requests.is(Code.BADVERSION, e)) {
                 throw e;
             }

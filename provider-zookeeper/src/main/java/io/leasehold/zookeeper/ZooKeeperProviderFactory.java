@@ -54,10 +54,7 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
     private static final Setting<String> SASL = Setting.text(
             "sasl", "", "The section of the JAAS configuration to authenticate with; empty for none of ours.");
     private static final Setting<Forgetting> FORGET_KEYS = Setting.choice(
-            "forget-keys",
-            Forgetting.OFF,
-            "On lets all clients of the namespace delete the records of unused keys, for good."
-                    + " For a store that is in use, first read docs/operate/upgrade.md.");
+            "forget-keys", Forgetting.ON, "Off keeps this client from deleting the records of unused keys.");
 
     static final List<Setting<?>> ALL = List.of(
             NAMESPACE,
@@ -97,7 +94,7 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
         CREATOR
     }
 
-    /** Whether the namespace begins to forget keys. */
+    /** Whether the client deletes records. */
     enum Forgetting {
         OFF,
         ON
@@ -130,7 +127,7 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
                 connection(settings),
                 layout,
                 acl(settings),
-                startsForgetting(settings),
+                wantsToForget(settings),
                 settings.get(CONNECT_TIMEOUT),
                 context);
     }
@@ -144,7 +141,7 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
                 : usual.withHeartbeatsOver(() -> Connection.owned(client(given).sessionTimeoutMs(longMillis)));
     }
 
-    static boolean startsForgetting(ProviderSettings given) {
+    static boolean wantsToForget(ProviderSettings given) {
         return given.get(FORGET_KEYS) == Forgetting.ON;
     }
 

@@ -83,20 +83,17 @@ final class ZooKeeperRecordStore implements RecordStore {
     }
 
     /** See {@link Namespace#prepare}. */
-    Map<Capability, String> prepare(boolean startsForgetting, Duration timeout) throws InterruptedException {
-        return namespace.prepare(startsForgetting, timeout);
+    Map<Capability, String> prepare(boolean wantsToForget, Duration timeout) throws InterruptedException {
+        return namespace.prepare(wantsToForget, timeout);
     }
 
-    /** A default is no fault of the servers, so it is not reported to the context, which would log it. */
+    /** A setting is no fault of the servers, so it is not reported to the context, which would log it. */
     @Override
     public StoreFeatures features(StoreFeatures declared) {
-        return namespace.isCleanupOn()
+        return namespace.wantsToForget()
                 ? declared
                 : declared.toBuilder()
-                        .without(
-                                Capability.FORGETS_KEYS,
-                                "the cleanup is off by default; " + SharedPhrases.CLEANUP_IS_OFF
-                                        + " (for a namespace that is in use, first read docs/operate/upgrade.md)")
+                        .without(Capability.FORGETS_KEYS, SharedPhrases.CLEANUP_IS_OFF)
                         .build();
     }
 

@@ -44,8 +44,7 @@ final class EnsembleFixture implements LeaseProviderFixture {
     private String address() {
         return ensemble.members().stream()
                 .map(member -> "127.0.0.1:" + member.port())
-                .collect(Collectors.joining(
-                        ",", "zookeeper://", "/kit?session-timeout=3s&namespace=tck&forget-keys=on"));
+                .collect(Collectors.joining(",", "zookeeper://", "/kit?session-timeout=3s&namespace=tck"));
     }
 
     @Override

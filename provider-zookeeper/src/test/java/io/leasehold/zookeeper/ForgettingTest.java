@@ -14,6 +14,7 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Waiter;
+import io.leasehold.LeaseSpec;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
@@ -44,7 +45,7 @@ class ForgettingTest {
 
     private static final Duration T = Opened.SOON;
     private static final String KEY = "order/1";
-    private static final String ON = "&forget-keys=on";
+    private static final String OFF = "&forget-keys=off";
 
     private final String namespace = Opened.namespace();
     private final Layout layout = new Layout("/" + namespace);
@@ -53,7 +54,7 @@ class ForgettingTest {
     private final ZooKeeper admin = Opened.admin(Opened.sharedServer());
 
     /** Creates znodes without an id. */
-    private final RecordStore earlier = Opened.store(uri);
+    private final RecordStore earlier = Opened.store(uri + OFF);
 
     @AfterEach
     void close() throws InterruptedException {
@@ -78,12 +79,67 @@ class ForgettingTest {
         }
     }
 
-    /** The first release opens only this root, and takes each child of a record for a waiter. */
-    @Test
-    void byDefaultNothingIsForgottenAndTheZnodesAreThoseOfTheFirstRelease() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"uri", "forget-keys=on", "using", "forgetKeys()"})
+    void r3_7_byDefaultAShortLivedKeyIsForgottenAndItsTokensGoOn(String way) throws Exception {
+        LeaseClient.Builder builder = LeaseClient.builder();
+        ZooKeeperLeases passed = ZooKeeperLeases.using(admin).namespace(namespace);
+        FencingToken before;
+        try (LeaseClient leases = switch (way) {
+            case "uri" -> builder.uri(uri).open();
+            case "forget-keys=on" -> builder.uri(uri + "&" + way).open();
+            case "using" -> builder.provider(passed).open();
+            default -> builder.provider(passed.forgetKeys()).open();
+        }) {
+            before = useOnce(leases);
+        }
+        assertThat(earlier.read(KEY, T)).isEmpty();
+        assertThat(rootData()).isEqualTo("leasehold-records 2\n");
         try (LeaseClient leases = LeaseClient.open(uri)) {
+            assertThat(use(leases)).isGreaterThan(before);
+        }
+    }
+
+    private static FencingToken useOnce(LeaseClient client) throws InterruptedException {
+        try (Lease lease = client.tryAcquire(LeaseSpec.of(KEY).shortLived()).orElseThrow()) {
+            return lease.token();
+        }
+    }
+
+    @Test
+    void aClientThatLosesTheRaceToMarkTheRootForgetsKeysToo() throws Exception {
+        ChosenMessage marking = proxy.hold(Direction.TO_SERVER, Wire.isRequest(OpCode.multi));
+        FutureTask<LeaseClient> opening = new FutureTask<>(() -> LeaseClient.open(uri));
+        new Thread(opening).start();
+        assertThat(marking.await(T)).isTrue();
+        LeaseClient.open(Opened.calmUri(Opened.sharedServer().address(), namespace))
+                .close();
+        marking.deliver();
+        try (LeaseClient second = opening.get()) {
+            assertThat(second.traits().capabilities()).contains(Capability.FORGETS_KEYS);
+        }
+    }
+
+    /** A single command with the default URI marks the namespace. That must not overrule the setting of an application. */
+    @Test
+    void aClientWithTheSettingOffDeletesNothingInAMarkedNamespace() throws Exception {
+        LeaseClient.open(uri).close();
+        try (LeaseClient leases = LeaseClient.open(uri + OFF)) {
+            useOnce(leases);
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains("forget-keys=off");
+        }
+        assertThat(rootData()).isEqualTo("leasehold-records 2\n");
+        try (RecordStore store = Opened.store(uri + OFF)) {
+            Version kept = store.read(KEY, T).orElseThrow().version();
+            assertThatThrownBy(() -> store.delete(KEY, kept, T)).isInstanceOf(UnsupportedOperationException.class);
+        }
+    }
+
+    @Test
+    void withTheSettingOffNothingIsForgottenAndTheZnodesKeepFormat1() throws Exception {
+        try (LeaseClient leases = LeaseClient.open(uri + OFF)) {
             assertThat(use(leases).generation()).isEqualTo(1);
-            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains("set forget-keys=on");
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains("forget-keys=off");
         }
         Stored stored = earlier.read(KEY, T).orElseThrow();
         assertThatThrownBy(() -> earlier.delete(KEY, stored.version(), T))
@@ -94,11 +150,11 @@ class ForgettingTest {
     }
 
     @Test
-    void r3_7_theSettingHoldsForTheNamespaceAndClientsWithoutItFollowTheFloor() throws Exception {
-        try (LeaseClient running = LeaseClient.open(uri);
-                LeaseClient newcomer = LeaseClient.open(uri)) {
+    void r3_7_clientsThatOpenedBeforeTheNamespaceWasMarkedFollowTheFloor() throws Exception {
+        try (LeaseClient running = LeaseClient.open(uri + OFF);
+                LeaseClient newcomer = LeaseClient.open(uri + OFF)) {
             FencingToken before = use(running);
-            LeaseClient.open(uri + ON).close();
+            LeaseClient.open(uri).close();
             assertThat(rootData()).isEqualTo("leasehold-records 2\n");
             try (LeaseClient later =
                     LeaseClient.builder().uri(uri).clock(tomorrow()).open()) {
@@ -122,8 +178,8 @@ class ForgettingTest {
     @ValueSource(booleans = {true, false})
     void aNewZnodeTakesNoDelayedRequestForTheDeletedOne(boolean hasId) throws Exception {
         try (RecordStore forgetting =
-                        Opened.store(Opened.calmUri(Opened.sharedServer().address(), namespace) + ON);
-                RecordStore slow = Opened.store(uri)) {
+                        Opened.store(Opened.calmUri(Opened.sharedServer().address(), namespace));
+                RecordStore slow = Opened.store(uri + OFF)) {
             RecordStore creator = hasId ? forgetting : earlier;
             Version old = write(creator, KEY, Version.ABSENT, "old");
             ChosenMessage delayed = proxy.hold(Direction.TO_SERVER, Wire.isRequest(OpCode.multi));
@@ -163,7 +219,7 @@ class ForgettingTest {
                 .findFirst()
                 .orElseThrow();
         Version version = write(earlier, KEY, Version.ABSENT, "1");
-        try (RecordStore forgetting = Opened.store(uri + ON)) {
+        try (RecordStore forgetting = Opened.store(uri)) {
             assertThat(forgetting.delete(neighbour, write(earlier, neighbour, Version.ABSENT, "1"), T))
                     .isTrue();
         }
@@ -175,7 +231,7 @@ class ForgettingTest {
 
     @Test
     void aWaiterThatWasNotSeenKeepsTheRecord() throws Exception {
-        try (RecordStore store = Opened.store(uri + ON)) {
+        try (RecordStore store = Opened.store(uri)) {
             Version one = store.compareAndSet(KEY, Version.ABSENT, withWaiters(1), T)
                     .version()
                     .orElseThrow();
@@ -190,7 +246,7 @@ class ForgettingTest {
 
     @Test
     void manyRecordsGoInOneRequestAndOneThatHasChangedKeepsNoOther() throws Exception {
-        try (RecordStore store = Opened.store(uri + ON)) {
+        try (RecordStore store = Opened.store(uri)) {
             Map<String, Version> versions = createMany(store, RecordStore.MAX_DELETES);
             Wire wire = Wire.countingAt(proxy);
             store.deleteAll(versions, T);
@@ -214,7 +270,7 @@ class ForgettingTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ON})
+    @ValueSource(strings = {"", OFF})
     void aFirstGrantIsRefusedAfterACleanupAndTellsWhatIsInItsWay(String setting) throws Exception {
         try (RecordStore store = Opened.store(uri + setting)) {
             Version before = write(store, LeaseAdmin.CLEANUP, Version.ABSENT, "1");

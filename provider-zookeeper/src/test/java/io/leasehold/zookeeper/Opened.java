@@ -69,18 +69,18 @@ final class Opened {
         return store(
                 Connection.owned(ZooKeeperProviderFactory.client(settings)),
                 ZooKeeperProviderFactory.layout(settings),
-                ZooKeeperProviderFactory.startsForgetting(settings));
+                ZooKeeperProviderFactory.wantsToForget(settings));
     }
 
     static ZooKeeperRecordStore store(Connection connection, Layout layout) {
-        return store(connection, layout, false);
+        return store(connection, layout, true);
     }
 
-    private static ZooKeeperRecordStore store(Connection connection, Layout layout, boolean startsForgetting) {
+    private static ZooKeeperRecordStore store(Connection connection, Layout layout, boolean wantsToForget) {
         ZooKeeperRecordStore store = new ZooKeeperRecordStore(
                 connection, layout, NewZnodes.with(org.apache.zookeeper.ZooDefs.Ids.OPEN_ACL_UNSAFE));
         try {
-            store.prepare(startsForgetting, SOON);
+            store.prepare(wantsToForget, SOON);
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

@@ -82,13 +82,12 @@ class RequestCountTest {
     }
 
     @Test
-    void aNewKeyCostsTwoWithItsReleaseAlsoWhereKeysAreForgotten() throws InterruptedException {
-        try (WriteLeaseProvider forgetting =
-                Opened.provider(Opened.calmUri(proxy.address(), namespace) + "&forget-keys=on")) {
-            acquire(forgetting, "the first of the namespace", 0);
+    void aNewKeyCostsTwoWithItsReleaseAlsoWithoutTheCleanup() throws InterruptedException {
+        try (WriteLeaseProvider keeping =
+                Opened.provider(Opened.calmUri(proxy.address(), namespace) + "&forget-keys=off")) {
+            acquire(keeping, "the first of the namespace", 0);
             wire.reset();
-            forgetting.release(
-                    new ReleaseRequest(KEY, acquire(forgetting, KEY, 0).leaseId(), Optional.empty()), T);
+            keeping.release(new ReleaseRequest(KEY, acquire(keeping, KEY, 0).leaseId(), Optional.empty()), T);
             requireSent(2, 0);
         }
     }

@@ -124,7 +124,7 @@ class SecureTest {
             requireRefusal(uris.get("three") + "&namespace=named", "NoAuth");
             requireClosedRecord(operator, "/named", "k");
 
-            requireLease(uris.get("one") + "&namespace=earlier&acl=creator"); // as an earlier release did by default
+            requireLease(uris.get("one") + "&namespace=earlier&acl=creator"); // protects the namespace
             try (LeaseClient leases = LeaseClient.open(uris.get("one") + "&namespace=earlier")) {
                 leases.acquire("new").release();
             }

@@ -62,7 +62,7 @@ class StartUpTest {
         open(uri);
         open(uri);
         String root = "/" + namespace + "/a/b/leases";
-        assertThat(admin.getData(root, false, null)).isEqualTo(Layout.MARKER);
+        assertThat(admin.getData(root, false, null)).isEqualTo(Layout.FORGETTING_MARKER);
         assertThat(admin.getChildren(root, false)).hasSize(256);
         assertThat(admin.exists("/" + namespace, false).getEphemeralOwner()).isZero();
     }
@@ -71,7 +71,7 @@ class StartUpTest {
     void anEmptyZnodeIsAdopted() throws Exception {
         admin.create("/" + namespace, new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         open(HOST + "?namespace=" + namespace);
-        assertThat(admin.getData("/" + namespace, false, null)).isEqualTo(Layout.MARKER);
+        assertThat(admin.getData("/" + namespace, false, null)).isEqualTo(Layout.FORGETTING_MARKER);
     }
 
     @Test
@@ -114,8 +114,7 @@ class StartUpTest {
             ChosenMessage lost = proxy.drop(FaultProxy.Direction.TO_SERVER, question);
             try (WriteLeaseProvider provider = Opened.provider(Opened.calmUri(proxy.address(), namespace))) {
                 assertThat(lost.await(Duration.ZERO)).isTrue();
-                assertThat(provider.traits().withdrawn())
-                        .containsOnlyKeys(Capability.SURVIVES_FAILOVER, Capability.FORGETS_KEYS);
+                assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_FAILOVER);
             }
         }
     }
@@ -123,8 +122,7 @@ class StartUpTest {
     @Test
     void aServerThatStandsAloneWithdrawsFailover() {
         try (WriteLeaseProvider provider = Opened.provider(HOST + "?namespace=" + namespace)) {
-            assertThat(provider.traits().withdrawn())
-                    .containsOnlyKeys(Capability.SURVIVES_FAILOVER, Capability.FORGETS_KEYS);
+            assertThat(provider.traits().withdrawn()).containsOnlyKeys(Capability.SURVIVES_FAILOVER);
             assertThat(provider.traits().capabilities())
                     .contains(Capability.PUSH_WATCH, Capability.SURVIVES_POWER_LOSS, Capability.BATCHED_HEARTBEATS);
         }

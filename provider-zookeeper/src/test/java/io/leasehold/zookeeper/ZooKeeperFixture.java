@@ -41,7 +41,7 @@ final class ZooKeeperFixture implements ServerProcessFixture {
     }
 
     static String uriOf(FaultProxy proxy) {
-        return "zookeeper://127.0.0.1:" + proxy.address().getPort() + "/kit?namespace=tck&forget-keys=on";
+        return "zookeeper://127.0.0.1:" + proxy.address().getPort() + "/kit?namespace=tck";
     }
 
     @Override

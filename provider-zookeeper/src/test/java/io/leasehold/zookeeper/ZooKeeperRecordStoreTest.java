@@ -30,13 +30,19 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
+@ParameterizedClass(name = "with an id: {0}")
+@ValueSource(booleans = {true, false})
 class ZooKeeperRecordStoreTest {
 
     private static final Duration T = Opened.SOON;
@@ -48,10 +54,14 @@ class ZooKeeperRecordStoreTest {
     private ZooKeeperRecordStore store;
     private ZooKeeper admin;
 
+    /** Only a client that forgets keys gives its znodes an id. */
+    @Parameter
+    private boolean hasId;
+
     @BeforeEach
     void open() {
         proxy = FaultProxy.to(Opened.sharedServer().address(), Wire.FRAMING);
-        store = Opened.store(Opened.calmUri(proxy.address(), namespace));
+        store = Opened.store(Opened.calmUri(proxy.address(), namespace) + (hasId ? "" : "&forget-keys=off"));
         admin = Opened.admin(Opened.sharedServer());
     }
 
@@ -77,7 +87,7 @@ class ZooKeeperRecordStoreTest {
     @Test
     void aVersionIsNotRepeatedByAZnodeThatWasDeletedAndCreatedAnew() throws Exception {
         Version first = write(Version.ABSENT, "1");
-        admin.delete(layout.pathOf(KEY), -1);
+        ZKUtil.deleteRecursive(admin, layout.pathOf(KEY));
         Version anew = write(Version.ABSENT, "1");
         assertThat(anew).isNotEqualTo(first);
         assertThat(ZnodeVersion.of(anew).dataVersion())
@@ -85,10 +95,15 @@ class ZooKeeperRecordStoreTest {
     }
 
     @Test
-    void aWriteThatMeetsAnotherZnodeOfThatNameIsANamedError() throws Exception {
+    void aWriteThatMeetsAnotherZnodeOfThatNameIsRefusedOrANamedError() throws Exception {
         Version first = write(Version.ABSENT, "1");
-        admin.delete(layout.pathOf(KEY), -1);
+        ZKUtil.deleteRecursive(admin, layout.pathOf(KEY));
         write(Version.ABSENT, "of another life");
+        if (hasId) {
+            assertThat(store.compareAndSet(KEY, first, record("2"), T)).isEqualTo(Written.REFUSED);
+            assertThat(text()).isEqualTo("of another life");
+            return;
+        }
         assertThatThrownBy(() -> write(first, "2"))
                 .isInstanceOf(UnsafeBackendException.class)
                 .hasMessageContaining(layout.pathOf(KEY))
@@ -98,7 +113,7 @@ class ZooKeeperRecordStoreTest {
     @Test
     void aWriteToADeletedZnodeIsRefused() throws Exception {
         Version first = write(Version.ABSENT, "1");
-        admin.delete(layout.pathOf(KEY), -1);
+        ZKUtil.deleteRecursive(admin, layout.pathOf(KEY));
         assertThat(store.compareAndSet(KEY, first, record("0"), T)).isEqualTo(Written.REFUSED);
         assertThat(store.read(KEY, T)).isEmpty();
     }
@@ -111,7 +126,8 @@ class ZooKeeperRecordStoreTest {
         admin.delete("/" + namespace, -1);
         write(Version.ABSENT, "1");
         assertThat(text()).isEqualTo("1");
-        assertThat(admin.getData("/" + namespace, false, null)).isEqualTo(Layout.MARKER);
+        assertThat(admin.getData("/" + namespace, false, null))
+                .isEqualTo(hasId ? Layout.FORGETTING_MARKER : Layout.MARKER);
         assertThat(admin.exists("/" + namespace, false).getEphemeralOwner()).isZero();
         assertThat(admin.exists(layout.pathOf(KEY), false).getEphemeralOwner()).isZero();
     }
@@ -191,9 +207,11 @@ class ZooKeeperRecordStoreTest {
     @Test
     void r9_4_changesArePushedAlsoInALaterSession() throws InterruptedException {
         AtomicInteger hints = new AtomicInteger();
+        Version created =
+                write(Version.ABSENT, "0"); // before the watch, because a znode with an id is made in several steps
         try (Watch watch = store.watch(KEY, hints::incrementAndGet)) {
             await().atMost(T).until(() -> hints.get() == 1);
-            Version first = write(Version.ABSENT, "1");
+            Version first = write(created, "1");
             await().atMost(T).until(() -> hints.get() == 2);
             Opened.expire(Opened.sharedServer(), store.connection.current());
             await().atMost(T).until(() -> text().equals("1") && hints.get() > 2);
@@ -230,8 +248,9 @@ class ZooKeeperRecordStoreTest {
         return record(text).toBuilder().queue(queue).build();
     }
 
+    /** Leaves out the id. */
     private int children() throws Exception {
-        return admin.exists(layout.pathOf(KEY), false).getNumChildren();
+        return admin.exists(layout.pathOf(KEY), false).getNumChildren() - (hasId ? 1 : 0);
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A user who has the rights of the README on one znode, and none above it. */
 class ZooKeeperRightsTest {
@@ -113,8 +116,7 @@ class ZooKeeperRightsTest {
         return LeaseClient.builder()
                 .provider(ZooKeeperLeases.using(zk)
                         .namespace(path.substring(1) + "/leases")
-                        .acl(acl)
-                        .forgetKeys())
+                        .acl(acl))
                 .shareHeartbeatsFrom(1)
                 .open();
     }
@@ -162,6 +164,71 @@ class ZooKeeperRightsTest {
             assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS))
                     .contains("deleting a znode", "a permission is missing");
             leases.tryAcquire("job").orElseThrow().release();
+        }
+    }
+
+    @Test
+    void r14_2_aUserWhoMayNotWriteTheRootKeepsLeasesAndForgetsNothing() throws Exception {
+        Layout layout = namespaceWithAJob("?forget-keys=off");
+        restrict(List.of(layout.root()), Perms.ALL & ~Perms.WRITE);
+        try (LeaseClient leases = open("app", "")) {
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains(layout.root(), "WRITE");
+            leases.tryAcquire(LeaseSpec.of("new").shortLived()).orElseThrow().release();
+        }
+        assertThat(operator.getData(layout.root(), false, null)).isEqualTo(Layout.MARKER);
+        assertThat(operator.getChildren(layout.pathOf("new"), false)).isEmpty();
+    }
+
+    @Test
+    void aMarkedRootNeedsNoRightToWrite() throws Exception {
+        restrict(List.of(namespaceWithAJob("").root()), Perms.ALL & ~Perms.WRITE);
+        try (LeaseClient leases = open("app", "")) {
+            assertThat(leases.traits().capabilities()).contains(Capability.FORGETS_KEYS);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "?forget-keys=off"})
+    void aUserWhoMayOnlyReadListsAndInspects(String settingsOfTheApplication) throws Exception {
+        Layout layout = namespaceWithAJob(settingsOfTheApplication);
+        restrict(ZKUtil.listSubTreeBFS(operator, layout.root()), Perms.READ);
+        try (LeaseClient leases = open("app", "")) {
+            assertThat(leases.admin().list("", LONG))
+                    .extracting(LeaseRecord::key)
+                    .containsExactly("job");
+            assertThat(leases.inspect("job")).isPresent();
+            assertThat(leases.traits().withdrawn()).containsKey(Capability.FORGETS_KEYS);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {Perms.CREATE, Perms.DELETE})
+    void r14_2_aUserWithoutARightThatDeletionsNeedLocksAKeyOfOthers(int missing) throws Exception {
+        Layout layout = namespaceWithAJob("");
+        restrict(ZKUtil.listSubTreeBFS(operator, layout.root()), Perms.ALL & ~missing);
+        try (LeaseClient leases = open("app", "")) {
+            assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains("a permission is missing");
+            assertThat(leases.tryAcquire("job").orElseThrow().token().generation())
+                    .isEqualTo(2);
+        }
+    }
+
+    /** The operator makes the namespace, and uses one key in it. */
+    private Layout namespaceWithAJob(String settings) throws Exception {
+        grant(path, Perms.ALL, "operator");
+        grant(path + "/leasehold", Perms.ALL, "operator", "app");
+        try (LeaseClient leases = open("operator", settings)) {
+            leases.tryAcquire("job").orElseThrow().release();
+        }
+        return new Layout(path + "/leasehold");
+    }
+
+    /** Leaves the user {@code app} only these rights. */
+    private void restrict(List<String> znodes, int rights) throws Exception {
+        List<ACL> acl = new ArrayList<>(Ids.CREATOR_ALL_ACL);
+        acl.add(new ACL(rights, new Id("digest", DigestAuthenticationProvider.generateDigest("app:secret"))));
+        for (String znode : znodes) {
+            operator.setACL(znode, acl, -1);
         }
     }
 

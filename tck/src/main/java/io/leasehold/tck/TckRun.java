@@ -17,6 +17,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -159,7 +160,7 @@ public final class TckRun {
 
         UriFixture(String uri, String keyPrefix, Duration ttl) {
             this.uri = uri;
-            this.settings = ProviderSettings.parse(uri);
+            this.settings = settingsOf(uri);
             this.keyPrefix = keyPrefix;
             this.ttl = ttl;
             try {
@@ -168,6 +169,14 @@ public final class TckRun {
                 scheduler.close();
                 throw e;
             }
+        }
+
+        /** The rules are chosen by the capabilities at opening. S3 tests deletions that early only if the URI asks for them. */
+        private static ProviderSettings settingsOf(String uri) {
+            ProviderSettings given = ProviderSettings.parse(uri);
+            return given.scheme().equals("s3") && !given.others(List.of()).containsKey("forget-keys")
+                    ? ProviderSettings.from(uri).set("forget-keys", "on").build()
+                    : given;
         }
 
         @Override

@@ -8,7 +8,8 @@ public final class SharedPhrases {
 
     // Why a healthy server lacks a capability. The command's doctor asks for no change in these cases.
     public static final String USES_SERVER_CLOCK = "unless server-clock=ignored";
-    public static final String CLEANUP_IS_OFF = "set forget-keys=on";
+    public static final String CLEANUP_IS_OFF = "the cleanup is turned off by forget-keys=off";
+    public static final String NO_CONDITIONAL_DELETES = "the condition If-Match of deletions";
     public static final String NO_SQL_NOTIFICATIONS = "only PostgreSQL notifies";
     public static final String BEHIND_POOLER = "a pooler such as PgBouncer";
     public static final String NO_CHANGE_STREAMS = "only a replica set notifies";

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Knows why a healthy server lacks a capability: by a default of Leasehold, by its kind, or because it stands alone. {@code doctor} lists these reasons, but
+ * Knows why a healthy server lacks a capability: by a default or a setting of Leasehold, by its kind, or because it stands alone. {@code doctor} lists these reasons, but
  * asks for a change only if the user requires the capability.
  */
 final class NormalLimits {
@@ -14,7 +14,7 @@ final class NormalLimits {
     /** Parts of the providers' reasons. HealthyServersTest checks them on real servers. */
     private static final Map<Capability, List<String>> REASONS = Map.of(
             Capability.CLOCK_FREE_EXPIRY, List.of(SharedPhrases.USES_SERVER_CLOCK),
-            Capability.FORGETS_KEYS, List.of(SharedPhrases.CLEANUP_IS_OFF),
+            Capability.FORGETS_KEYS, List.of(SharedPhrases.CLEANUP_IS_OFF, SharedPhrases.NO_CONDITIONAL_DELETES),
             Capability.PUSH_WATCH,
                     List.of(
                             SharedPhrases.NO_SQL_NOTIFICATIONS,

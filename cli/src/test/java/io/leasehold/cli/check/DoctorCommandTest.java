@@ -66,9 +66,13 @@ class DoctorCommandTest {
     }
 
     @Test
-    void aStoreThatWasNotAskedToForgetKeysHasNoFault() {
+    void aStoreThatKeepsItsKeysBySettingOrByItsKindHasNoFault() {
         ProviderTraits traits = ProviderTraits.of(Duration.ofMillis(200), Capability.FORGETS_KEYS);
-        assertThat(DoctorCommand.faults(traits.withdraw(Capability.FORGETS_KEYS, "set forget-keys=on when")))
+        assertThat(DoctorCommand.faults(
+                        traits.withdraw(Capability.FORGETS_KEYS, "the cleanup is turned off by forget-keys=off")))
+                .isEmpty();
+        assertThat(DoctorCommand.faults(traits.withdraw(
+                        Capability.FORGETS_KEYS, "the server ignores the condition If-Match of deletions")))
                 .isEmpty();
         assertThat(DoctorCommand.faults(traits.withdraw(Capability.FORGETS_KEYS, "no right to delete")))
                 .containsExactly(Capability.FORGETS_KEYS);

@@ -129,7 +129,7 @@ class LogTest {
         ManualClock clock = new ManualClock();
         StoreFeatures features = StoreFeatures.builder()
                 .capabilities(Capability.FORGETS_KEYS)
-                .without(Capability.FORGETS_KEYS, "set forget-keys=on")
+                .without(Capability.FORGETS_KEYS, "forget-keys=off")
                 .build();
         Logger logger = LoggerFactory.getLogger("io.leasehold.recordstore.ShortLivedKeys");
         int before = replaceLevel(logger, Level.WARN.toInt());
@@ -144,7 +144,7 @@ class LogTest {
             assertThat(logged(lease::close))
                     .singleElement()
                     .asString()
-                    .contains("WARN", "short-lived keys stay", "set forget-keys=on");
+                    .contains("WARN", "short-lived keys stay", "forget-keys=off");
         } finally {
             replaceLevel(logger, before);
         }
