@@ -172,7 +172,7 @@ public final class TckRun {
         }
 
         /** The rules are chosen by the capabilities at opening. S3 tests deletions that early only if the URI asks for them. */
-        private static ProviderSettings settingsOf(String uri) {
+        static ProviderSettings settingsOf(String uri) {
             ProviderSettings given = ProviderSettings.parse(uri);
             return given.scheme().equals("s3") && !given.others(List.of()).containsKey("forget-keys")
                     ? ProviderSettings.from(uri).set("forget-keys", "on").build()

@@ -6,10 +6,19 @@ import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.ProviderContext;
 import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class UriFixtureTest {
+
+    @ParameterizedTest
+    @CsvSource({"s3://bucket, on", "s3://bucket?forget-keys=off, off", "memory:,"})
+    void s3TestsDeletionsBeforeTheRulesAreChosen(String uri, @Nullable String forgetKeys) {
+        assertThat(TckRun.UriFixture.settingsOf(uri).others(List.of()).get("forget-keys"))
+                .isEqualTo(forgetKeys);
+    }
 
     @ParameterizedTest
     @CsvSource({"memory-store:, true", "memory:, false"})

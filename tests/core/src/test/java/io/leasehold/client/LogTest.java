@@ -8,6 +8,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.ProviderContext;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.RefusingStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.ManualClock;
@@ -145,6 +146,27 @@ class LogTest {
                     .singleElement()
                     .asString()
                     .contains("WARN", "short-lived keys stay", "forget-keys=off");
+        } finally {
+            replaceLevel(logger, before);
+        }
+    }
+
+    @Test
+    void theWarningAlsoComesIfOnlyTheLastSweepFindsThatRecordsStay() throws Exception {
+        ManualClock clock = new ManualClock();
+        Logger logger = LoggerFactory.getLogger("io.leasehold.recordstore.ShortLivedKeys");
+        int before = replaceLevel(logger, Level.WARN.toInt());
+        try (LeaseClient client = LeaseClient.builder()
+                .provider(context -> new RefusingStore(context).provider())
+                .clock(clock)
+                .open()) {
+            client.acquire(Bench.spec("order/1").shortLived()).close();
+            assertThat(logged(client::close))
+                    .noneMatch(line -> line.contains("later try"))
+                    .filteredOn(line -> line.contains("WARN"))
+                    .singleElement()
+                    .asString()
+                    .contains("short-lived keys stay", "no permission");
         } finally {
             replaceLevel(logger, before);
         }
