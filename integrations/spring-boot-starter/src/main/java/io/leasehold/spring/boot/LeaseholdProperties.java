@@ -38,8 +38,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param strict whether probable mistakes stop the application at its start, instead of being logged as warnings
  * @hidden
  */
-@ConfigurationProperties("leasehold")
 @Internal
+@ConfigurationProperties("leasehold")
 public record LeaseholdProperties(
         @Nullable String uri,
         @DefaultValue Map<String, String> settings,
