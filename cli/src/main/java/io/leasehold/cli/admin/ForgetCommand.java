@@ -1,6 +1,5 @@
 package io.leasehold.cli.admin;
 
-import io.leasehold.Capability;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.Forgotten;
 import io.leasehold.LeaseClient;
@@ -41,11 +40,7 @@ public final class ForgetCommand extends ProviderCommand {
     @Override
     public Integer call() throws InterruptedException {
         Arguments.requireAtLeast(Duration.ofMinutes(1), "--idle", idle);
-        try (LeaseClient client = open()) {
-            if (!client.traits().capabilities().contains(Capability.FORGETS_KEYS)) {
-                throw new IllegalArgumentException("this store cannot delete records: it does not have the capability "
-                        + Arguments.nameOf(Capability.FORGETS_KEYS));
-            }
+        try (LeaseClient client = openForgetting("this store cannot delete records")) {
             long keys = forget(client.admin());
             print("forgot " + KeyCount.text(keys), Map.of("forgotten", keys));
             return ExitCode.OK;

@@ -1,10 +1,8 @@
 package io.leasehold.cli.admin;
 
-import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
-import io.leasehold.cli.base.Arguments;
 import io.leasehold.cli.base.ExitCode;
 import io.leasehold.cli.base.ProviderCommand;
 import io.leasehold.fencing.FencingGate;
@@ -41,6 +39,8 @@ import picocli.CommandLine.Parameters;
                   leasehold prune order/ --enable --provider redis://cache:6379""")
 public final class PruneCommand extends ProviderCommand {
 
+    private static final String NO_DELETIONS = "this store deletes no records, so no entry can be pruned";
+
     @Parameters(paramLabel = "PREFIX", description = "Prune only keys that start with PREFIX; '' for all keys.")
     private String prefix = "";
 
@@ -74,7 +74,7 @@ public final class PruneCommand extends ProviderCommand {
             throw new IllegalArgumentException(
                     "the gate '" + name + "' is neither a file nor a URL that starts with jdbc:");
         }
-        try (LeaseClient client = openForgetting()) {
+        try (LeaseClient client = openForgetting(NO_DELETIONS)) {
             return FencingGate.file(file).prune(client, prefix);
         }
     }
@@ -85,7 +85,7 @@ public final class PruneCommand extends ProviderCommand {
                     "name the store that grants the keys of this gate: use --provider or set LEASEHOLD_PROVIDER");
         }
         requireDriver(url);
-        try (LeaseClient client = openForgetting();
+        try (LeaseClient client = openForgetting(NO_DELETIONS);
                 Connection database = DriverManager.getConnection(url)) {
             requireTable(database);
             return prune(client, database);
@@ -136,16 +136,5 @@ public final class PruneCommand extends ProviderCommand {
             }
             throw new IllegalArgumentException("the table leasehold_gate cannot be read there: " + e.getMessage(), e);
         }
-    }
-
-    private LeaseClient openForgetting() {
-        LeaseClient client = open();
-        if (!client.traits().capabilities().contains(Capability.FORGETS_KEYS)) {
-            client.close();
-            throw new IllegalArgumentException(
-                    "this store deletes no records, so no entry can be pruned: it does not have the capability "
-                            + Arguments.nameOf(Capability.FORGETS_KEYS));
-        }
-        return client;
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.cli.base;
 
+import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderSettings;
 import io.leasehold.Secrets;
@@ -9,6 +10,8 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -100,6 +103,22 @@ public abstract class ProviderCommand extends BaseCommand {
     /** Opens a client of the provider. */
     protected final LeaseClient open() {
         return client("").open();
+    }
+
+    /** Opens a client of a store that deletes records. The refusal of another store begins with {@code problem}. */
+    protected final LeaseClient openForgetting(String problem) throws InterruptedException {
+        LeaseClient client = open();
+        try {
+            List<String> unused = client.admin().advice(Duration.ofSeconds(30)); // lets S3 test its deletions
+            if (!client.traits().capabilities().contains(Capability.FORGETS_KEYS)) {
+                throw new IllegalArgumentException(
+                        problem + ": it does not have the capability " + Arguments.nameOf(Capability.FORGETS_KEYS));
+            }
+            return client;
+        } catch (InterruptedException | RuntimeException e) {
+            client.close();
+            throw e;
+        }
     }
 
     /** Prepares a client for the URI that is a parameter of the command. If it is empty, the options count. */
