@@ -54,6 +54,10 @@ final class DeletionGuard {
         }
     }
 
+    boolean isDecided() {
+        return isDecided;
+    }
+
     /** Tells why records must stay. Before {@link #test} has returned, an empty result proves nothing. */
     Optional<String> obstacle() {
         return obstacle;

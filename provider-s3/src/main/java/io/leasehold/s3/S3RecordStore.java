@@ -42,6 +42,9 @@ final class S3RecordStore extends BlockingStore<S3Client> {
     /** Each object begins with a random field: the ETag is a hash of the content, and no version may come again. */
     private static final String UNIQUE = "^\\{\"write\":\"[^\"]*\",";
 
+    /** A client that closes gives the deletion of its session no more. A test that is cut short leaves its object behind for good. */
+    private static final Duration TOO_SHORT_FOR_A_TEST = Duration.ofSeconds(1);
+
     private final String bucket;
     private final ConditionalWrites writes;
     private final ObjectNames names;
@@ -151,6 +154,9 @@ final class S3RecordStore extends BlockingStore<S3Client> {
     /** Returns the time that is left. Runs on the caller's thread, because the test needs a thread of the runner itself. */
     private Duration requireSafeDeletions(Duration timeout) throws Exception {
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        if (!deletions.isDecided() && timeout.compareTo(TOO_SHORT_FOR_A_TEST) <= 0) {
+            throw deadline.timedOut("the test of deletions");
+        }
         testDeletions(deadline);
         deletions.obstacle().ifPresent(reason -> {
             throw new UnsupportedOperationException("this client deletes no records: " + reason);

@@ -141,6 +141,17 @@ class S3ForgettingTest {
     }
 
     @Test
+    void aDeletionWithLittleTimeBeginsNoTest() throws Exception {
+        SeenDeletions s3 = new SeenDeletions(conditional);
+        try (RecordStore store = store(s3, "s3://test/hurried")) {
+            Version written = write(store, KEY, Version.ABSENT);
+            assertThatThrownBy(() -> store.delete(KEY, written, Duration.ofSeconds(1)))
+                    .hasMessageContaining("the test of deletions");
+        }
+        assertThat(s3.objects).isEmpty();
+    }
+
+    @Test
     void aClientThatDeletesNothingTestsNoDeletion() throws InterruptedException {
         SeenDeletions s3 = new SeenDeletions(conditional);
         try (LeaseClient leases = open(s3, "s3://test/untested")) {
