@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.internal.RunningClock;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The clocks of this machine; boot time is read from the kernel's uptime file, whose resolution is 10 ms. */
-final class SystemLeaseClock implements LeaseClock {
+final class SystemLeaseClock implements RunningClock {
 
     static final SystemLeaseClock INSTANCE = new SystemLeaseClock(Path.of("/proc/uptime"));
 
@@ -39,6 +41,12 @@ final class SystemLeaseClock implements LeaseClock {
     @Override
     public long wallMillis() {
         return System.currentTimeMillis();
+    }
+
+    @Override
+    public long wallMicros() {
+        Instant now = Instant.now();
+        return now.getEpochSecond() * 1_000_000 + now.getNano() / 1_000;
     }
 
     @Override

@@ -99,10 +99,11 @@ class OperatorCommandsTest {
             Invocation top = run("top", "--looks", "2", "--every", "200ms");
 
             assertThat(top.exitCode()).isZero();
-            assertThat(top.out()).contains("2 keys, 1 held").contains("STATE  TOKEN  HOLDER  LASTS");
+            assertThat(top.out()).contains("2 keys, 1 held").contains("STATE  TOKEN               HOLDER  LASTS");
             assertThat(top.out().lines().filter(line -> line.startsWith("held")))
                     .hasSize(2)
-                    .allMatch(line -> line.matches("held +1-1 +ann +[0-9]+[.][0-9] s +[0-9][.][0-9] s +b"));
+                    .allMatch(line ->
+                            line.matches("held +" + lease.token() + " +ann +[0-9]+[.][0-9] s +[0-9][.][0-9] s +b"));
             assertThat(lease.isHeld()).isTrue();
         }
         assertThat(run("top", "--looks", "1", "--prefix", "b", "--json").out())
@@ -162,7 +163,9 @@ class OperatorCommandsTest {
                 Lease second = acquire("a")) {
             assertThat(run("list").out().lines())
                     .containsExactly(
-                            "STATE  TOKEN  HOLDER  KEY", "held   1-1    ann     a", "held   1-1    ann     b/é\"x");
+                            "STATE  TOKEN               HOLDER  KEY",
+                            "held   " + second.token() + "  ann     a",
+                            "held   " + first.token() + "  ann     b/é\"x");
             assertThat(run("list", "--json", "b/").out())
                     .startsWith("{\"key\":\"b/é\\\"x\",\"state\":\"held\",")
                     .hasLineCount(1);
@@ -172,7 +175,8 @@ class OperatorCommandsTest {
     @Test
     void aRecordThatCannotBeReadHidesNoOther() throws Exception {
         acquire("bad").release();
-        acquire("good").release();
+        Lease good = acquire("good");
+        good.release();
         try (Stream<Path> files = Files.list(directory.resolve("leases"))) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith(".rec")).toList()) {
@@ -180,7 +184,7 @@ class OperatorCommandsTest {
             }
         }
         assertThat(run("list").out())
-                .containsPattern("free +1-1 .* good\n")
+                .containsPattern("free +" + good.token() + " .* good\n")
                 .containsPattern("unreadable +- +- +bad: .*; needed: ");
         assertThat(run("top", "--looks", "1").out()).contains("2 keys, 0 held").containsPattern("unreadable .* bad: ");
         assertThat(run("list", "--json").out())
@@ -194,7 +198,8 @@ class OperatorCommandsTest {
         Invocation revoke = run("revoke", "k", "--why", "it hangs", "--who", "bob");
         assertThat(revoke.exitCode()).isZero();
         assertThat(revoke.out())
-                .isEqualTo("revoked 'k' of ann, token 1-1; others can get it when its ttl of 10 s has passed\n");
+                .isEqualTo("revoked 'k' of ann, token " + lease.token()
+                        + "; others can get it when its ttl of 10 s has passed\n");
         assertThat(lease.ended().toCompletableFuture().get(60, TimeUnit.SECONDS))
                 .isEqualTo(LossReason.REVOKED);
         assertThat(run("inspect", "k").out()).containsPattern("Revoked +by bob, .* ago\\): it hangs\n");

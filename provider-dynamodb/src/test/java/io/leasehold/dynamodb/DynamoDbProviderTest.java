@@ -126,7 +126,8 @@ class DynamoDbProviderTest {
         assertThat(REQUESTS.sinceLast()).isEqualTo("{UpdateItem=1}");
         release(provider, guard);
         assertThat(REQUESTS.sinceLast()).isEqualTo("{UpdateItem=1}");
-        assertThat(grant(provider, key, 1).token().generation()).isEqualTo(2);
+        long first = guard.token().generation();
+        assertThat(grant(provider, key, first).token().generation()).isEqualTo(first + 1);
         assertThat(REQUESTS.sinceLast()).isEqualTo("{UpdateItem=1}");
     }
 
@@ -147,10 +148,11 @@ class DynamoDbProviderTest {
             REQUESTS.sinceLast();
             assertThat(provider.acquire(request(key, 0), TIMEOUT)).isInstanceOf(AcquireResult.HeldByOther.class);
             assertThat(REQUESTS.sinceLast()).isEqualTo("{UpdateItem=1}");
-            assertThat(provider.acquire(request(key, 1), TIMEOUT)).isInstanceOf(AcquireResult.HeldByOther.class);
+            assertThat(provider.acquire(request(key, held.token().generation()), TIMEOUT))
+                    .isInstanceOf(AcquireResult.HeldByOther.class);
             assertThat(REQUESTS.sinceLast()).isEqualTo("{GetItem=1}");
             release(other, held);
-            grant(provider, key, 1);
+            grant(provider, key, held.token().generation());
             assertThat(REQUESTS.sinceLast()).isEqualTo("{GetItem=1, UpdateItem=1}");
         }
     }
@@ -234,7 +236,8 @@ class DynamoDbProviderTest {
                 DynamoDbEnhancedAsyncClient.builder().dynamoDbClient(client).build();
         WriteLeaseProvider over =
                 DynamoDbLeases.using(TABLE).enhancedAsyncClient(enhanced).open();
-        assertThat(grant(over, key, 1).token().generation()).isEqualTo(2);
+        long first = over.inspect(key, TIMEOUT).orElseThrow().generation();
+        assertThat(grant(over, key, first).token().generation()).isEqualTo(first + 1);
         over.close();
         assertThat(client.listTables().join().tableNames()).contains(TABLE);
     }
@@ -286,7 +289,7 @@ class DynamoDbProviderTest {
                             .at(TTL)
                             .toMillis(),
                     TimeUnit.MILLISECONDS)) {
-                assertThat(lease.token().generation()).isEqualTo(2);
+                assertThat(lease.token().generation()).isEqualTo(held.token().generation() + 1);
             }
         }
     }

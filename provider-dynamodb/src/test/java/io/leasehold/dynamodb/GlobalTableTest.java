@@ -73,22 +73,24 @@ class GlobalTableTest {
                     .until(() -> !east.inspect("job").orElseThrow().queue().isEmpty());
             first.release();
             waiter.get().release();
-            assertThat(waiter.get().token().generation()).isEqualTo(2);
-            assertThat(east.tryAcquire(JOB).orElseThrow().token().generation()).isEqualTo(3);
+            assertThat(waiter.get().token().generation())
+                    .isEqualTo(first.token().generation() + 1);
+            assertThat(east.tryAcquire(JOB).orElseThrow().token().generation())
+                    .isEqualTo(first.token().generation() + 2);
         }
     }
 
     @Test
     void olderClientsShareTheirRegionAndTheirRecordsServeAllRegions() throws Exception {
-        assertThat(generation(ofOneRegion("east"), JOB)).isEqualTo(1);
-        assertThat(generation(west(), JOB)).isEqualTo(2);
-        assertThat(generation(east(), JOB)).isEqualTo(3);
-        assertThat(generation(ofOneRegion("east"), JOB)).isEqualTo(4);
+        long first = generation(ofOneRegion("east"), JOB);
+        assertThat(generation(west(), JOB)).isEqualTo(first + 1);
+        assertThat(generation(east(), JOB)).isEqualTo(first + 2);
+        assertThat(generation(ofOneRegion("east"), JOB)).isEqualTo(first + 3);
     }
 
     @Test
     void r3_4_aTableThatIsRestoredFromAGlobalOneNeedsAHigherTerm() throws Exception {
-        assertThat(generation(west(), JOB)).isEqualTo(1);
+        generation(west(), JOB);
         assertThatThrownBy(() -> generation(ofOneRegion("restored"), JOB))
                 .isInstanceOf(UnsafeBackendException.class)
                 .hasMessageContaining("restored from a copy");
@@ -97,12 +99,12 @@ class GlobalTableTest {
     @ParameterizedTest
     @CsvSource({"us-east-1, leases", "us-west-2, leases-2"})
     void r3_4_itemsThatAreCopiedIntoAGlobalTableNeedAHigherTerm(String region, String name) throws Exception {
-        assertThat(generation(east(), JOB)).isEqualTo(1);
+        long first = generation(east(), JOB);
         assertThatThrownBy(() -> generation(replica("copy", region, name), JOB))
                 .isInstanceOf(UnsafeBackendException.class)
                 .hasMessageContaining("restored from a copy");
-        assertThat(generation(replica("copy", region, name), JOB.term(2))).isEqualTo(2);
+        assertThat(generation(replica("copy", region, name), JOB.term(2))).isEqualTo(first + 1);
         assertThat(generation(replica("its-replica", "us-east-2", name), JOB.term(2)))
-                .isEqualTo(3);
+                .isEqualTo(first + 2);
     }
 }

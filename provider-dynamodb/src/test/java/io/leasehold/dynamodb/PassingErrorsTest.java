@@ -78,9 +78,10 @@ class PassingErrorsTest {
                 LeaseClient leases = open();
                 RecordStore store = service.store(table)) {
             earlier.tryAcquire("used").orElseThrow().release();
+            long first = earlier.inspect("used").orElseThrow().generation();
             service.failNext("UpdateItem", "500 InternalServerError");
             assertThat(leases.tryAcquire("used").orElseThrow().token().generation())
-                    .isEqualTo(2);
+                    .isEqualTo(first + 1);
 
             service.failNext("UpdateItem", "500 InternalServerError");
             assertThatThrownBy(() -> store.compareAndSet("new", Version.ABSENT, LeaseRecord.neverUsed("new"), LONG))

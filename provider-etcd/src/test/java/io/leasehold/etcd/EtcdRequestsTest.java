@@ -127,9 +127,10 @@ class EtcdRequestsTest {
 
     @Test
     void acquireOfAReleasedKeySeenBeforeIsOneConditionalWrite() throws Exception {
-        release(grant(provider, "released", 0));
+        LeaseGuard first = grant(provider, "released", 0);
+        release(first);
         log.sinceLast();
-        grant(provider, "released", 1);
+        grant(provider, "released", first.token().generation());
         assertThat(log.sinceLast()).containsExactly("Txn");
     }
 
@@ -138,12 +139,12 @@ class EtcdRequestsTest {
         LeaseGuard mine = grant(provider, "moved", 0);
         release(mine);
         try (WriteLeaseProvider other = EtcdLeases.using(client).open()) {
-            LeaseGuard theirs = grant(other, "moved", 1);
+            LeaseGuard theirs = grant(other, "moved", mine.token().generation());
             other.release(new ReleaseRequest(theirs.key(), theirs.leaseId()), TIMEOUT);
         }
         log.sinceLast();
-        assertThat(acquire(provider, "moved", 1)).isInstanceOf(AcquireResult.Spent.class);
-        grant(provider, "moved", 2);
+        assertThat(acquire(provider, "moved", mine.token().generation())).isInstanceOf(AcquireResult.Spent.class);
+        grant(provider, "moved", mine.token().generation() + 1);
         assertThat(log.sinceLast()).containsExactly("Txn", "Txn");
     }
 

@@ -163,7 +163,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
 
     private LeaseObject noted(JsonNode json) {
         LeaseObject lease = new LeaseObject(json);
-        revisions.note(lease.version().text());
+        revisions.note(lease);
         transitions.note(lease);
         return lease;
     }

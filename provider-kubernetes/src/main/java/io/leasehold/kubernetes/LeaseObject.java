@@ -11,6 +11,7 @@ import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.KeyNames;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -102,6 +103,16 @@ record LeaseObject(JsonNode json) {
         return Revisions.parse(version().text()).orElse(0);
     }
 
+    /**
+     * A number above each generation of an earlier Lease of this name; 0 without a {@link #revision}. The revision grows with each write, and the time of
+     * the API server grows although a new cluster begins its revisions again.
+     */
+    long firstGeneration() {
+        JsonNode created = json.at("/metadata/creationTimestamp"); // in whole seconds, so it is rounded up
+        long seconds = created.isTextual() ? Instant.parse(created.asText()).getEpochSecond() + 1 : 0;
+        return revision() == 0 ? 0 : revision() + Math.max(0, seconds) * 1_000_000;
+    }
+
     String key() {
         String key = annotation(KEY).orElse(name());
         if (!nameOf(key).equals(name())) {
@@ -139,7 +150,7 @@ record LeaseObject(JsonNode json) {
                 ? record
                 : record.toBuilder()
                         .term(Math.max(record.term(), lowestTerm))
-                        .generation(Math.max(0, revision() - 1))
+                        .generation(Math.max(0, firstGeneration() - 1))
                         .build();
         return withVersion(spec.held(before));
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Reads resource versions as numbers, and remembers the highest one. A first token starts there, so that it is above the tokens of a deleted Lease.
+ * Reads resource versions as numbers, and remembers the highest {@link LeaseObject#firstGeneration}. A first token starts there, so that it is above the tokens of a deleted Lease.
  * Kubernetes allows versions of 128 bits, and a token's generation has 63. Thread-safe.
  */
 final class Revisions {
@@ -19,7 +19,7 @@ final class Revisions {
     /** From this generation on, the cleanup keeps a record. */
     private static final long NEVER_DELETED = Long.MAX_VALUE / 2;
 
-    private final AtomicLong highest = new AtomicLong(1);
+    private final AtomicLong highest = new AtomicLong();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final Consumer<String> log;
 
@@ -47,13 +47,15 @@ final class Revisions {
                 revision.isPresent()
                         ? subject + "too large for the cleanup, so unused Leases stay. Use few keys."
                         : subject + "no number up to " + LARGEST
-                                + ", so tokens start again after a Lease is deleted by hand."
+                                + ", so tokens rest on the clients' clocks after a Lease is deleted by hand."
                                 + " Delete Leases only with 'leasehold forget', or raise the term afterwards.");
     }
 
-    void note(String version) {
-        parse(version).ifPresent(revision -> highest.accumulateAndGet(revision, Math::max));
-        warningAbout(version).filter(any -> !hasWarned.getAndSet(true)).ifPresent(log);
+    void note(LeaseObject lease) {
+        highest.accumulateAndGet(lease.firstGeneration(), Math::max);
+        warningAbout(lease.version().text())
+                .filter(any -> !hasWarned.getAndSet(true))
+                .ifPresent(log);
     }
 
     long highest() {

@@ -38,6 +38,25 @@ class LargeVersionsTest {
     }
 
     @Test
+    void aNewClusterStartsAboveTheTokensOfAFormerOne() {
+        Revisions former = new Revisions(warning -> {});
+        former.note(created("2027-01-05T10:00:00Z", 5_000_000));
+        LeaseObject ofNew = created("2027-01-05T10:01:00Z", 300);
+        Revisions next = new Revisions(warning -> {});
+        next.note(ofNew);
+        assertThat(former.highest()).isEqualTo(1_799_143_201_000_000L + 5_000_000);
+        assertThat(next.highest()).isGreaterThan(former.highest() + 1_000_000);
+        assertThat(ofNew.stored("job", 1).record().generation())
+                .as("the first grant of another elector")
+                .isEqualTo(next.highest());
+    }
+
+    private static LeaseObject created(String time, long version) {
+        return new LeaseObject(TestCluster.json("{'metadata': {'name': 'job', 'creationTimestamp': '" + time
+                + "', 'resourceVersion': '" + version + "'}, 'spec': {'holderIdentity': 'old'}}"));
+    }
+
+    @Test
     void theFirstGrantOfAnotherElectorStartsThereToo() {
         LeaseObject lease = new LeaseObject(
                 TestCluster.json(
@@ -51,9 +70,9 @@ class LargeVersionsTest {
     void aVersionThatNoTokenCanHoldIsAdvisedOf(String version) throws Exception {
         try (ScriptedServer server = serverAt(version);
                 KubernetesRecordStore store = server.store()) {
-            assertThat(store.advice(LONG)).singleElement().asString().contains(version, "tokens start again");
+            assertThat(store.advice(LONG)).singleElement().asString().contains(version, "the clients' clocks");
             assertThat(store.read("job", LONG)).isPresent();
-            assertThat(store.leastFirstGeneration()).isEqualTo(1);
+            assertThat(store.leastFirstGeneration()).isZero();
         }
     }
 
@@ -62,8 +81,9 @@ class LargeVersionsTest {
         List<String> log = new ArrayList<>();
         Revisions revisions = new Revisions(log::add);
         List.of("", "1760000000000000001", "10000000000000000000", "10000000000000000001")
-                .forEach(revisions::note);
-        assertThat(log).singleElement().asString().contains("10000000000000000000", "tokens start again");
+                .forEach(version -> revisions.note(
+                        new LeaseObject(TestCluster.json("{'metadata': {'resourceVersion': '" + version + "'}}"))));
+        assertThat(log).singleElement().asString().contains("10000000000000000000", "the clients' clocks");
     }
 
     @ParameterizedTest

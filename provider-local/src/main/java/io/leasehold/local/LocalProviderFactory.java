@@ -24,10 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * }
  * }</pre>
  *
- * <p><b>It cannot outlive the JVM.</b> The next JVM counts generations from 1 again, so tokens of a resource that lives longer
- * than the JVM (a file, a database) are ordered only if the caller supplies a term that grows with every start. Otherwise use
- * {@code file:}.
- *
  * <p>The state of a name stays for the life of the JVM, also after its last client closed: one record per key, about half a
  * kilobyte each, until the key is forgotten. "JVM" means the class loader of this class: two copies of this library in one JVM do not see each other.
  *

@@ -38,7 +38,8 @@ class ClientsTest {
             held.release();
             try (Lease next = waiting.get()) {
                 assertThat(next.isHeld()).isTrue();
-                assertThat(next.token()).isEqualTo(new FencingToken(1, 2));
+                assertThat(next.token())
+                        .isEqualTo(new FencingToken(1, held.token().generation() + 1));
             }
         } finally {
             threads.shutdownNow();
@@ -65,8 +66,9 @@ class ClientsTest {
             assertThat(holder.answer()).startsWith("Granted");
             assertThat(client.tryAcquire(KEY)).isEmpty();
             Future<Lease> waiting = threads.submit(() -> client.acquire(KEY, PATIENCE));
+            long ofHolder = client.inspect(KEY).orElseThrow().generation();
             holder.kill();
-            assertThat(waiting.get().token().generation()).isEqualTo(2);
+            assertThat(waiting.get().token().generation()).isEqualTo(ofHolder + 1);
         } finally {
             threads.shutdownNow();
         }

@@ -87,6 +87,15 @@ class FileProviderTest {
         return ((Granted) acquire(provider, seen)).guard();
     }
 
+    private static long generation(WriteLeaseProvider provider) throws InterruptedException {
+        return provider.inspect(KEY, TIMEOUT).orElseThrow().generation();
+    }
+
+    private static void requireNextGeneration(WriteLeaseProvider provider) throws InterruptedException {
+        long last = generation(provider);
+        assertThat(granted(provider, last).token().generation()).isEqualTo(last + 1);
+    }
+
     private Child holder() throws Exception {
         Child child = Child.start("hold", uri(), TTL.toString());
         opened.add(child);
@@ -99,12 +108,11 @@ class FileProviderTest {
         WriteLeaseProvider first = open();
         WriteLeaseProvider second = open();
         LeaseGuard guard = granted(first, 0);
-        assertThat(guard.token().generation()).isEqualTo(1);
-        assertThat(acquire(second, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(second, guard.token().generation())).isInstanceOf(HeldByOther.class);
         assertThat(first.heartbeat(new Heartbeat(guard, 1), TIMEOUT)).isInstanceOf(HeartbeatResult.StillHeld.class);
         assertThat(first.release(new ReleaseRequest(KEY, guard.leaseId()), TIMEOUT))
                 .isEqualTo(new ReleaseResult.Released());
-        assertThat(granted(second, 1).token().generation()).isEqualTo(2);
+        requireNextGeneration(second);
         assertThat(second.admin().orElseThrow().list("", TIMEOUT)).hasSize(1);
     }
 
@@ -113,20 +121,20 @@ class FileProviderTest {
         granted(open(), 0);
         ManualClock clock = new ManualClock();
         WriteLeaseProvider contender = open(clock, "");
-        assertThat(acquire(contender, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(contender, generation(contender))).isInstanceOf(HeldByOther.class);
         clock.advance(TTL.minusMillis(1));
-        assertThat(acquire(contender, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(contender, generation(contender))).isInstanceOf(HeldByOther.class);
         clock.advance(Duration.ofMillis(1));
-        assertThat(granted(contender, 1).token().generation()).isEqualTo(2);
+        requireNextGeneration(contender);
     }
 
     @Test
     void r9_2_theLeaseOfAKilledProcessIsTakenAtOnce() throws Exception {
         Child holder = holder();
         WriteLeaseProvider contender = open();
-        assertThat(acquire(contender, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(contender, generation(contender))).isInstanceOf(HeldByOther.class);
         holder.kill();
-        assertThat(granted(contender, 1).token().generation()).isEqualTo(2);
+        requireNextGeneration(contender);
     }
 
     @Test
@@ -135,9 +143,9 @@ class FileProviderTest {
         ManualClock clock = new ManualClock();
         WriteLeaseProvider contender = open(clock, "");
         holder.stop();
-        assertThat(acquire(contender, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(contender, generation(contender))).isInstanceOf(HeldByOther.class);
         clock.advance(TTL);
-        assertThat(granted(contender, 1).token().generation()).isEqualTo(2);
+        requireNextGeneration(contender);
     }
 
     @Test
@@ -150,7 +158,7 @@ class FileProviderTest {
         assertThat(holder.answer()).startsWith("Granted");
         WriteLeaseProvider contender = open();
         holder.kill();
-        assertThat(acquire(contender, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(contender, generation(contender))).isInstanceOf(HeldByOther.class);
         ProcessHandle member = ProcessHandle.of(Long.parseLong(leader))
                 .orElseThrow()
                 .children()
@@ -161,9 +169,10 @@ class FileProviderTest {
                 .stat(Long.parseLong(leader))
                 .filter(stat -> !stat.hasEnded())
                 .isEmpty());
-        assertThat(acquire(contender, 1)).isInstanceOf(HeldByOther.class);
+        assertThat(acquire(contender, generation(contender))).isInstanceOf(HeldByOther.class);
         member.destroyForcibly();
-        await().untilAsserted(() -> assertThat(acquire(contender, 1)).isInstanceOf(Granted.class));
+        await().untilAsserted(() ->
+                assertThat(acquire(contender, generation(contender))).isInstanceOf(Granted.class));
     }
 
     @Test
@@ -175,7 +184,7 @@ class FileProviderTest {
             int before = hints.get();
             holder.kill();
             await().untilAsserted(() -> assertThat(hints).hasValueGreaterThan(before));
-            assertThat(acquire(contender, 1)).isInstanceOf(Granted.class);
+            assertThat(acquire(contender, generation(contender))).isInstanceOf(Granted.class);
         }
     }
 

@@ -133,7 +133,7 @@ class S3ForgettingTest {
     void withTheSettingOffNothingIsDeleted() throws InterruptedException {
         SeenDeletions s3 = new SeenDeletions(conditional);
         try (LeaseClient leases = open(s3, "s3://test/off" + OFF)) {
-            assertThat(useOnce(leases).generation()).isEqualTo(1);
+            useOnce(leases);
             assertThat(leases.admin().advice(LONG)).isEmpty();
             assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains("forget-keys=off");
         }

@@ -17,6 +17,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -144,11 +145,13 @@ class S3RightsTest {
     void byDefaultAClientWithoutTheRightToDeleteLocksShortLivedKeys() throws Exception {
         LeaseSpec order = LeaseSpec.of("order").shortLived();
         try (S3Client s3 = clientWith(rightsOfTheReadme())) {
-            for (long generation = 1; generation <= 2; generation++) {
+            List<Long> generations = new ArrayList<>();
+            while (generations.size() < 2) {
                 LeaseClient leases = open(s3);
                 try (leases;
                         Lease lease = leases.tryAcquire(order).orElseThrow()) {
-                    assertThat(lease.token().generation()).isEqualTo(generation);
+                    generations.add(lease.token().generation());
+                    assertThat(lease.token().generation()).isEqualTo(generations.get(0) + generations.size() - 1);
                 }
                 assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS))
                         .contains("s3:DeleteObject");
@@ -178,7 +181,8 @@ class S3RightsTest {
         }
         try (LeaseClient leases = LeaseClient.open(S3Server.uri(server.port()).replace("test", "locked"))) {
             leases.acquire("job", LONG).release();
-            assertThat(leases.acquire("job", LONG).token().generation()).isEqualTo(2);
+            long first = leases.inspect("job").orElseThrow().generation();
+            assertThat(leases.acquire("job", LONG).token().generation()).isEqualTo(first + 1);
         }
     }
 

@@ -77,7 +77,7 @@ class RequestCountTest {
         assertThat(provider.release(new ReleaseRequest(KEY, first.leaseId(), Optional.empty()), T))
                 .isInstanceOf(ReleaseResult.Released.class);
         requireSent(1, 0);
-        acquire(KEY, 1);
+        acquire(KEY, first.token().generation());
         requireSent(1, 0);
     }
 
@@ -94,11 +94,13 @@ class RequestCountTest {
 
     @Test
     void aReleasedKeyThatThisProviderHasNotSeenCostsTwo() throws InterruptedException {
+        LeaseGuard ofOther;
         try (WriteLeaseProvider other =
                 Opened.provider(Opened.calmUri(Opened.sharedServer().address(), namespace))) {
-            other.release(new ReleaseRequest(KEY, acquire(other, KEY, 0).leaseId(), Optional.empty()), T);
+            ofOther = acquire(other, KEY, 0);
+            other.release(new ReleaseRequest(KEY, ofOther.leaseId(), Optional.empty()), T);
         }
-        acquire(KEY, 1);
+        acquire(KEY, ofOther.token().generation());
         requireSent(1, 1);
     }
 }

@@ -208,8 +208,9 @@ class ZooKeeperRightsTest {
         restrict(ZKUtil.listSubTreeBFS(operator, layout.root()), Perms.ALL & ~missing);
         try (LeaseClient leases = open("app", "")) {
             assertThat(leases.traits().withdrawn().get(Capability.FORGETS_KEYS)).contains("a permission is missing");
+            long ofOthers = leases.inspect("job").orElseThrow().generation();
             assertThat(leases.tryAcquire("job").orElseThrow().token().generation())
-                    .isEqualTo(2);
+                    .isEqualTo(ofOthers + 1);
         }
     }
 
@@ -255,13 +256,14 @@ class ZooKeeperRightsTest {
     void usersThatTheNamespaceNamesShareTheirKeys() throws Exception {
         grant(path, Perms.ALL, "operator");
         grant(path + "/leasehold", Perms.ALL, "one", "two");
-        long generation = 0;
+        List<Long> generations = new ArrayList<>();
         for (String user : List.of("one", "two", "one")) {
             try (LeaseClient leases = open(user, "")) {
-                assertThat(leases.tryAcquire("job").orElseThrow().token().generation())
-                        .isEqualTo(++generation);
+                generations.add(leases.tryAcquire("job").orElseThrow().token().generation());
             }
         }
+        long first = generations.get(0);
+        assertThat(generations).containsExactly(first, first + 1, first + 2);
     }
 
     @Test

@@ -2,7 +2,9 @@ package io.leasehold.recordstore;
 
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.RunningClock;
 import io.leasehold.recordstore.RecordCache.Known;
+import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Version;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,6 +21,9 @@ final class FirstGrant {
 
     /** Other clients can change the record of the cleanup within each round trip. The way with an empty record does not depend on its version. */
     private static final int GUARDED_TRIES = 2;
+
+    /** In the year 2255. A clock beyond that is wrong, and JavaScript and Lua could not count on from its token. */
+    private static final long LATEST_MICROS = 9_000_000_000_000_000L;
 
     private final Protocol protocol;
     private final CasLoop<?> call;
@@ -65,13 +70,21 @@ final class FirstGrant {
     }
 
     private long floorOf(LeaseRecord cleanup) {
-        if (!protocol.mayHaveForgotten) {
-            return 1;
-        }
         RecordStore store = protocol.store;
-        long floor = Math.max(
-                cleanup.generation() + 1, store.life(LeaseAdmin.CLEANUP).leastGeneration(cleanup));
-        return Math.max(floor, store.leastFirstGeneration());
+        Life life = store.life(LeaseAdmin.CLEANUP);
+        long counted = protocol.mayHaveForgotten ? store.leastFirstGeneration() : 0;
+        // A store with a clock or a count of its own relies on no generation being ahead of that.
+        long floor = life.equals(Life.ENDLESS) && counted == 0 ? floorByTime() : Math.max(1, counted);
+        if (!protocol.mayHaveForgotten) {
+            return floor;
+        }
+        return Math.max(floor, Math.max(cleanup.generation() + 1, life.leastGeneration(cleanup)));
+    }
+
+    /** Is above the generations of a record that the store has lost, because no key gets a million grants a second. */
+    private long floorByTime() {
+        long micros = protocol.clock instanceof RunningClock clock ? clock.wallMicros() : 1;
+        return micros > 0 && micros < LATEST_MICROS ? micros : 1;
     }
 
     /**

@@ -350,9 +350,11 @@ public interface RecordStore extends AutoCloseable {
      * Tells the least generation of a key's first grant. If one counter numbers the writes of all keys, return the highest number that this store has seen.
      * No generation is above the number of its write, so tokens then grow even if somebody deletes a record by hand. This needs
      * {@link io.leasehold.Capability#FORGETS_KEYS} and no {@link #create}, because then a write precedes the first grant. Does not block.
+     *
+     * @return 0 without such a counter. A key then begins at the client's time in microseconds. A counter that begins again with a new server needs that server's time added
      */
     default long leastFirstGeneration() {
-        return 1;
+        return 0;
     }
 
     // Optional: many keys

@@ -18,11 +18,14 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LossReason;
+import io.leasehold.ProviderContext;
+import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.Granted;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.tck.FencingGateTck.Pass;
 import io.leasehold.tck.FencingGateTck.Probe;
 import io.leasehold.tck.internal.harness.OtherProcess;
@@ -56,6 +59,21 @@ interface FencingRules {
             KitClient client = clients.get(kit.random().nextInt(clients.size()));
             client.release(client.grant(key));
         }
+    }
+
+    /** On the system's clock, a key may begin at the time in microseconds. The provider must keep all bits of that generation. */
+    @LeaseRule(id = "3.1")
+    @ShortRun
+    default void r3_1_tokensGoOnFromTheFirstOneOfTheSystemsClock(Kit kit, String key, KitClient next) {
+        LeaseGuard first;
+        try (WriteLeaseProvider provider = kit.fixture().open(ProviderContext.system())) {
+            AcquireResult result = Unchecked.call(() -> provider.acquire(next.request(key, 0), kit.timeout()));
+            first = assertInstanceOf(AcquireResult.Granted.class, result, "the first acquire of a key")
+                    .guard();
+            Unchecked.call(() -> provider.release(new ReleaseRequest(key, first.leaseId()), kit.timeout()));
+        }
+        requireKept(next, first, "the release of " + first.token());
+        assertThat(next.grant(key).token()).as("the next token").isGreaterThan(first.token());
     }
 
     /** A resource may compare tokens as bytes or as text. Both forms have the order of the tokens: first the term, then the generation. */

@@ -18,6 +18,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -181,7 +183,12 @@ class CounterProcessTest {
                 stoppedInTheMiddle("./leasehold gate counter.gate -- ").get(0);
         assertThat(acknowledged()).isEqualTo(1);
         assertThat(counter()).containsExactly("1");
-        assertThat(first.err())
-                .contains("leasehold: the gate of 'counter' refuses token 1-1 ", "it has seen token 1-2 ");
+        MatchResult refusal = Pattern.compile(
+                        "leasehold: the gate of 'counter' refuses token 1-(\\d+) .*it has seen token 1-(\\d+) ")
+                .matcher(first.err())
+                .results()
+                .findFirst()
+                .orElseThrow();
+        assertThat(Long.parseLong(refusal.group(2))).isEqualTo(Long.parseLong(refusal.group(1)) + 1);
     }
 }

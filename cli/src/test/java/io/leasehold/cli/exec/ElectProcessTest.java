@@ -3,6 +3,7 @@ package io.leasehold.cli.exec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.FencingToken;
 import io.leasehold.cli.Kill;
 import io.leasehold.cli.RunningCommand;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,17 +60,29 @@ class ElectProcessTest {
         assertThat(command.err()).contains(text);
     }
 
+    /** Returns the generation of the candidate's first election. */
+    private static long awaitElection(RunningCommand candidate) {
+        Pattern elected = Pattern.compile("elected with token 1-(\\d+)\\D");
+        await().atMost(PATIENCE).until(() -> elected.matcher(candidate.err()).find());
+        return Long.parseLong(elected.matcher(candidate.err())
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1));
+    }
+
     @Test
     void theCommandRunsAgainAtEachElection() {
         RunningCommand candidate = candidate("echo run $LEASEHOLD_TOKEN");
 
         await().atMost(PATIENCE).until(() -> candidate.out().lines().count() >= 3);
 
+        long first = awaitElection(candidate);
         assertThat(candidate.out().lines().limit(3))
                 .containsExactly(
-                        "run 00000000000000000001-00000000000000000001",
-                        "run 00000000000000000001-00000000000000000002",
-                        "run 00000000000000000001-00000000000000000003");
+                        "run " + new FencingToken(1, first).text(),
+                        "run " + new FencingToken(1, first + 1).text(),
+                        "run " + new FencingToken(1, first + 2).text());
         assertThat(candidate.err()).contains("resigned, because COMMAND ended with 0");
         assertThat(candidate.isAlive()).isTrue();
     }
@@ -77,28 +91,28 @@ class ElectProcessTest {
     @Tag("slow")
     void aCandidateIsElectedWhenTheLeaderIsKilled() {
         RunningCommand leader = candidate("sleep 300");
-        awaitLine(leader, "elected with token 1-1");
+        long first = awaitElection(leader);
         RunningCommand next = candidate("sleep 300");
         assertThat(next.err()).isEmpty();
 
         leader.close();
 
-        awaitLine(next, "elected with token 1-2");
+        awaitLine(next, "elected with token 1-" + (first + 1));
     }
 
     @Test
     void aLeaderThatWasStoppedIsDeposedAndCampaignsOn() {
         RunningCommand leader = candidate("3s", "sleep 300");
-        awaitLine(leader, "elected with token 1-1");
+        long first = awaitElection(leader);
         RunningCommand next = candidate("3s", "sleep 300");
         Kill.stop(List.of(leader.pid()));
-        awaitLine(next, "elected with token 1-2");
+        awaitLine(next, "elected with token 1-" + (first + 1));
 
         Kill.send("CONT", List.of(leader.pid()));
         awaitLine(leader, "deposed: ");
         Kill.send("TERM", List.of(next.pid()));
 
-        awaitLine(leader, "elected with token 1-3");
+        awaitLine(leader, "elected with token 1-" + (first + 2));
     }
 
     @Test
@@ -118,7 +132,8 @@ class ElectProcessTest {
 
     @Test
     void aToolThatIsMissingInsideOfTheCommandDoesNotEndTheCampaign() {
-        awaitLine(candidate("no-such-tool"), "elected with token 1-2");
+        RunningCommand candidate = candidate("no-such-tool");
+        awaitLine(candidate, "elected with token 1-" + (awaitElection(candidate) + 1));
     }
 
     @Test
@@ -132,7 +147,7 @@ class ElectProcessTest {
         RunningCommand candidate =
                 start(Map.of("PATH", bin + ":" + System.getenv("PATH")), "15s", "sh", "-c", "sleep 300");
 
-        awaitLine(candidate, "elected with token 1-1");
+        awaitLine(candidate, "elected with token 1-");
         assertThat(candidate.err()).contains("did not start");
     }
 

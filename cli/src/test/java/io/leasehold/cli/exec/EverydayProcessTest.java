@@ -61,7 +61,7 @@ class EverydayProcessTest {
         String[] line = {"exec", store(), "--at-least-for", "1h", "-qE", "0", "report", "echo", "ran", "-E", "1"};
         assertThat(run(line)).isEqualTo(new Invocation(0, "ran -E 1\n", ""));
         assertThat(run(line)).isEqualTo(new Invocation(0, "", ""));
-        assertThat(Invocation.of("list", store()).out()).contains("minimum-hold  1-1 ");
+        assertThat(Invocation.of("list", store()).out()).containsPattern("minimum-hold  1-\\d+ ");
         assertThat(Invocation.of("inspect", store(), "report").out()).contains("minimum-hold", "has finished");
         assertThat(Invocation.of("inspect", store(), "--json", "report").out())
                 .contains("\"state\":\"held\"", "\"minimumHold\":true");

@@ -3,6 +3,7 @@ package io.leasehold.cli.exec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.FencingToken;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.cli.Invocation;
@@ -136,15 +137,16 @@ class ExecProcessTest {
                 exec("--ttl 15s --term 3", "echo $LEASEHOLD_KEY $LEASEHOLD_TOKEN $LEASEHOLD_FENCE $LEASEHOLD_HOLDER");
         assertThat(printer.exitCode()).isZero();
         assertThat(printer.out())
-                .matches("demo 00000000000000000003-00000000000000000001"
-                        + " 00000000000000000003-00000000000000000001:[0-9a-f]{32}:demo \\S+-" + printer.pid()
-                        + "-\\S+\n");
+                .startsWith("demo 00000000000000000003-")
+                .matches("demo " + lastToken().text() + " " + lastToken().text() + ":[0-9a-f]{32}:demo \\S+-"
+                        + printer.pid() + "-\\S+\n");
     }
 
     @Test
     void ofTwoOneWaitsAndRunsWithTheNextGeneration() throws InterruptedException {
         RunningCommand first = exec("--ttl 30s", "echo $$; while [ ! -e " + directory + "/go ]; do sleep 0.05; done");
         awaitSession(first);
+        FencingToken ofFirst = lastToken();
         RunningCommand second = exec("--ttl 30s --wait forever", "echo $LEASEHOLD_TOKEN");
         RunningCommand refused = exec("--ttl 30s --wait 0", "echo never");
         await().atMost(PATIENCE).until(() -> second.group().size() >= 3);
@@ -152,11 +154,11 @@ class ExecProcessTest {
         assertThat(refused.exitCode()).isEqualTo(75);
         assertThat(refused.out() + second.out()).isEmpty();
         assertThat(refused.err())
-                .matches("leasehold: 'demo' is held by \\S+-" + first.pid()
-                        + "-\\S+ with token 1-1 since \\S+, for another [0-9.]+ m?s unless it is extended\n");
+                .matches("leasehold: 'demo' is held by \\S+-" + first.pid() + "-\\S+ with token " + ofFirst
+                        + " since \\S+, for another [0-9.]+ m?s unless it is extended\n");
         create("go");
         assertThat(second.exitCode()).isZero();
-        assertThat(second.out()).isEqualTo("00000000000000000001-00000000000000000002\n");
+        assertThat(second.out()).isEqualTo(after(ofFirst) + "\n");
     }
 
     private void create(String name) {
@@ -198,6 +200,7 @@ class ExecProcessTest {
             throws InterruptedException {
         RunningCommand first = exec("--ttl 3s", SLEEPER);
         long session = awaitSession(first);
+        FencingToken ofFirst = lastToken();
         RunningCommand second = exec("--ttl 3s --wait forever", "echo $LEASEHOLD_TOKEN $(cat /proc/uptime)");
         await().atMost(PATIENCE).until(() -> second.group().size() >= 3);
         awaitBeats(2); // why: the second has surely looked by then
@@ -206,7 +209,7 @@ class ExecProcessTest {
         long stopped = LeaseClock.system().bootNanos().orElseThrow() / 10_000_000;
         assertThat(second.exitCode()).isZero();
         String[] said = second.out().split("[ .]");
-        assertThat(said[0]).isEqualTo("00000000000000000001-00000000000000000002");
+        assertThat(said[0]).isEqualTo(after(ofFirst));
         Duration waited = Duration.ofMillis(10 * (Long.parseLong(said[1] + said[2]) - stopped));
         assertThat(waited)
                 .isLessThanOrEqualTo(Duration.ofSeconds(3).plus(takeoverBound()).plus(BEGINNING));
@@ -214,7 +217,7 @@ class ExecProcessTest {
         Kill.send("CONT", group);
         assertThat(first.exitCode()).isEqualTo(79);
         assertThat(first.err())
-                .startsWith("leasehold: the lease of 'demo' with token 1-1 ended: ")
+                .startsWith("leasehold: the lease of 'demo' with token " + ofFirst + " ended: ")
                 .hasLineCount(1);
         awaitEnd(session);
     }
@@ -234,6 +237,16 @@ class ExecProcessTest {
         }
     }
 
+    private FencingToken lastToken() throws InterruptedException {
+        try (LeaseClient client = LeaseClient.open(provider)) {
+            return client.inspect("demo").orElseThrow().token().orElseThrow();
+        }
+    }
+
+    private static String after(FencingToken token) {
+        return new FencingToken(token.term(), token.generation() + 1).text();
+    }
+
     private void awaitBeats(int beats) throws InterruptedException {
         try (LeaseClient client = LeaseClient.open(provider)) {
             long beat = beat(client);
@@ -249,16 +262,17 @@ class ExecProcessTest {
     void stoppingOnlyLeaseholdEndsItsCommandBeforeTheSecondIsLetIn() throws InterruptedException {
         RunningCommand first = exec("--ttl 3s", "trap '' TERM; echo $$; sleep 300; sleep 300");
         long session = awaitSession(first);
+        FencingToken ofFirst = lastToken();
         RunningCommand second =
                 exec("--ttl 3s --wait forever", ifRunning(session, "echo both") + "; echo $LEASEHOLD_TOKEN");
         Kill.stop(List.of(first.pid()));
         awaitEnd(session);
         assertThat(second.exitCode()).isZero();
-        assertThat(second.out()).isEqualTo("00000000000000000001-00000000000000000002\n");
+        assertThat(second.out()).isEqualTo(after(ofFirst) + "\n");
         Kill.send("CONT", first.pid());
         assertThat(first.exitCode()).isEqualTo(79);
         assertThat(first.err())
-                .startsWith("leasehold: the lease of 'demo' with token 1-1 ended: ")
+                .startsWith("leasehold: the lease of 'demo' with token " + ofFirst + " ended: ")
                 .hasLineCount(1);
     }
 
@@ -332,6 +346,7 @@ class ExecProcessTest {
                 "--ttl 3s --grace 100ms",
                 "trap '' TERM HUP INT; (sleep 300; sleep 301) & (exec timeout 302 sleep 302) & echo $$; sleep 303; sleep 304");
         long session = awaitSession(first);
+        FencingToken ofFirst = lastToken();
         await().atMost(PATIENCE).until(() -> first.group().size() >= 7);
         List<Long> group = first.group();
         Invocation revoke = Invocation.of("revoke", "--provider", provider, "demo", "--why", "test", "--who", "ann");
@@ -340,7 +355,8 @@ class ExecProcessTest {
                 .contains("others can get it when its ttl of 3 s has passed");
         assertThat(first.exitCode()).isEqualTo(79);
         assertThat(first.err())
-                .isEqualTo("leasehold: the lease of 'demo' with token 1-1 ended: REVOKED; ann revoked it: test\n");
+                .isEqualTo("leasehold: the lease of 'demo' with token " + ofFirst
+                        + " ended: REVOKED; ann revoked it: test\n");
         assertThat(Kill.isRunning(session)).isFalse();
         await().atMost(PATIENCE).until(() -> group.stream().noneMatch(Kill::isRunning));
     }

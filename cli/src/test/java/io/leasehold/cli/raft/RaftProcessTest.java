@@ -3,6 +3,7 @@ package io.leasehold.cli.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.FencingToken;
 import io.leasehold.cli.Invocation;
 import io.leasehold.cli.RunningCommand;
 import io.leasehold.tck.ServerProcess;
@@ -91,7 +92,8 @@ class RaftProcessTest {
     @Tag("slow")
     void theKeysOfAGroupMoveToAnotherBackEndAndTheirTokensGrow() throws Exception {
         String group = startMember();
-        assertThat(token(group, "1").out()).isEqualTo("00000000000000000001-00000000000000000001\n");
+        FencingToken first = FencingToken.parse(token(group, "1").out().strip());
+        assertThat(first.term()).isOne();
         assertThat(Invocation.of("raft", "status", "--provider", group, "--wait", "1m")
                         .out())
                 .containsPattern("n1 +127.0.0.1:[0-9]+ +leading +0 +2 +-"); // the key, and the record of the cleanup
@@ -103,7 +105,7 @@ class RaftProcessTest {
         assertThat(exported.err()).isEmpty();
         assertThat(exported.out()).isEqualTo("exported 1 key\n");
         assertThat(Files.readAllLines(file)).hasSize(3).element(1).asString().contains("\"key\":\"job\"");
-        assertThat(token(group, "1").out()).endsWith("-00000000000000000002\n");
+        assertThat(token(group, "1").out()).isEqualTo(new FencingToken(1, first.generation() + 1).text() + "\n");
         assertThat(Invocation.of("export", "--provider", group, file.toString()).err())
                 .contains("an export never overwrites a file")
                 .hasLineCount(1);

@@ -84,8 +84,8 @@ class RecipeCommandsTest {
         assertThat(list())
                 .containsExactly(
                         "held - - a/~group: 1 member",
-                        "held 1-1 ann exports",
-                        "held 1-1 ann exports/~permits",
+                        "held " + held.get(2).token() + " ann exports",
+                        "held " + held.get(3).token() + " ann exports/~permits",
                         "held - - exports/~permits: 2 of 3 held",
                         "free - - orders/~readwrite: no reader or writer");
     }
@@ -97,10 +97,17 @@ class RecipeCommandsTest {
         assertThat(list("exports/~permits")).containsExactly("held - - exports/~permits: 2 of 3 held");
         assertThat(list("exports/~permits/"))
                 .hasSize(3)
-                .contains("held 1-1 ann " + held.get(0).key(), "free 1-1 ann exports/~permits/queue-0")
+                .contains(
+                        "held " + held.get(0).token() + " ann " + held.get(0).key(),
+                        "free "
+                                + client.inspect("exports/~permits/queue-0")
+                                        .orElseThrow()
+                                        .token()
+                                        .orElseThrow() + " ann exports/~permits/queue-0")
                 .isEqualTo(list("--keys"));
         assertThat(list(held.get(1).key()))
-                .containsExactly("held 1-1 ann " + held.get(1).key());
+                .containsExactly(
+                        "held " + held.get(1).token() + " ann " + held.get(1).key());
         assertThat(run("list", "--json").out().lines())
                 .hasSize(3)
                 .allMatch(line -> line.contains("\"recipe\":\"exports/~permits\""));

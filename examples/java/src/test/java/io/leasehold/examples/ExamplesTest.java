@@ -34,14 +34,19 @@ class ExamplesTest {
     @Test
     void theNextProcessLeadsWhenTheLeaderIsKilled() throws Exception {
         Child first = start(JobLeader.class);
-        first.awaitLine("leads with token 1-1");
+        first.awaitLine("leads with token 1-");
         Child second = start(JobLeader.class);
         second.awaitLine("waits to lead 'job'");
+        long generation;
+        try (LeaseClient leases = LeaseClient.open("file:" + directory.resolve("leases"))) {
+            generation = leases.inspect("job").orElseThrow().generation();
+        }
         first.kill();
-        second.awaitLine("leads with token 1-2");
+        second.awaitLine("leads with token 1-" + (generation + 1));
         Child.eventually()
-                .untilAsserted(
-                        () -> assertThat(directory.resolve("job.log")).content().contains("1-1\n1-2\n"));
+                .untilAsserted(() -> assertThat(directory.resolve("job.log"))
+                        .content()
+                        .contains("1-%d\n1-%d\n".formatted(generation, generation + 1)));
     }
 
     @Test

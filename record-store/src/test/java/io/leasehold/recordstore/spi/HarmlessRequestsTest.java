@@ -20,6 +20,7 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.spi.WriteLeaseProvider;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +34,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A store that repeats nothing itself, opened as the guide says. */
 class HarmlessRequestsTest {
+
+    /** Runs as the system's clock does, but lets keys begin at 1, so that a generation counts the grants. */
+    private static final LeaseClock CLOCK = (LeaseClock) Proxy.newProxyInstance(
+            LeaseClock.class.getClassLoader(),
+            new Class<?>[] {LeaseClock.class},
+            (proxy, method, arguments) -> method.invoke(LeaseClock.system(), arguments));
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -89,7 +96,11 @@ class HarmlessRequestsTest {
     }
 
     private LeaseClient client() {
-        return LeaseClient.builder().provider(context -> provider()).open();
+        RecordStoreFactory factory = new RecordStoreFactory("test", features.build()) {};
+        return LeaseClient.builder()
+                .clock(CLOCK)
+                .provider(context -> factory.open(unused -> store, context))
+                .open();
     }
 
     /** The first three requests are the read, the empty record, and the read of the cleanup's record. The fourth grants. */

@@ -64,10 +64,10 @@ class StoreTest {
     @Test
     void aWriterThatTheManifestRefusesStepsDownAndNamesTheRemedy() throws Exception {
         try (FencedManifest manifest = FencedManifest.of(Storage.open(data()).manifestStore())) {
-            manifest.enter(new Fence("store", new FencingToken(1, 1_000), LeaseId.random()));
+            manifest.enter(new Fence("store", new FencingToken(1, Long.MAX_VALUE), LeaseId.random()));
         }
         Child refused = start();
-        refused.awaitLine("steps down: .* refuses token 1-2 .*--term 2");
+        refused.awaitLine("steps down: .* refuses token 1-\\d+ .*--term 2");
         try (LeaseClient leases = LeaseClient.open("file:" + directory.resolve("leases"))) {
             leases.admin().raiseLowestTerm(2, Duration.ofMinutes(1), damage -> {});
         }

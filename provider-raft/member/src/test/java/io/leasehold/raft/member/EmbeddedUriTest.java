@@ -41,12 +41,19 @@ class EmbeddedUriTest {
     @Test
     void aNodeStartsWithItsClientAndEndsWithIt() throws Exception {
         List<RaftMember> members = Ports.members(1);
-        for (long generation = 1; generation <= 3; generation++) {
+        List<Long> generations = new ArrayList<>();
+        while (generations.size() < 3) {
             try (LeaseClient client = LeaseClient.open(uri(members.get(0), members));
                     Lease lease = client.acquire("embedded", PATIENCE)) {
-                assertThat(lease.token().generation()).isEqualTo(generation);
+                generations.add(lease.token().generation());
             }
         }
+        requireConsecutive(generations);
+    }
+
+    private static void requireConsecutive(List<Long> generations) {
+        long first = generations.get(0);
+        assertThat(generations).containsExactly(first, first + 1, first + 2);
     }
 
     /** As on a thread of the common pool in an executable jar. */
@@ -76,12 +83,13 @@ class EmbeddedUriTest {
         try (LeaseClient first = LeaseClient.open(uri(members.get(0), members));
                 LeaseClient second = LeaseClient.open(uri(members.get(1), members));
                 LeaseClient third = LeaseClient.open(uri(members.get(2), members))) {
-            long generation = 0;
+            List<Long> generations = new ArrayList<>();
             for (LeaseClient client : List.of(first, second, third)) {
                 try (Lease lease = client.acquire("shared", PATIENCE)) {
-                    assertThat(lease.token().generation()).isEqualTo(++generation);
+                    generations.add(lease.token().generation());
                 }
             }
+            requireConsecutive(generations);
         }
     }
 

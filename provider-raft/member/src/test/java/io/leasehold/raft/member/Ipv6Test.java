@@ -24,7 +24,7 @@ class Ipv6Test {
                 .toList();
         try (LocalGroup group = new LocalGroup(directory, members, Map.of())) {
             group.startReady(1, 2);
-            assertThat(group.grant("orders").generation()).isOne();
+            assertThat(group.grant("orders").generation()).isPositive();
         }
     }
 

@@ -131,8 +131,9 @@ class RaftLeaseNodeTest {
         RaftLeaseNode node = start(members.get(0), members, Map.of());
         assertThat(node.awaitReady(TIMEOUT).member()).isEqualTo(members.get(0));
         assertThat(node.isLeader()).isTrue();
+        long first;
         try (LeaseClient client = on(node)) {
-            assertThat(grant(client, "orders").generation()).isEqualTo(1);
+            first = grant(client, "orders").generation();
         }
         node.close();
         node.close();
@@ -141,8 +142,8 @@ class RaftLeaseNodeTest {
         RaftLeaseNode again = start(members.get(0), members, Map.of());
         try (LeaseClient client = on(again);
                 LeaseClient remote = LeaseClient.open("raft://" + members.get(0).address())) {
-            assertThat(grant(client, "orders").generation()).isEqualTo(2);
-            assertThat(grant(remote, "orders").generation()).isEqualTo(3);
+            assertThat(grant(client, "orders").generation()).isEqualTo(first + 1);
+            assertThat(grant(remote, "orders").generation()).isEqualTo(first + 2);
         }
     }
 
@@ -298,7 +299,7 @@ class RaftLeaseNodeTest {
         assertThatThrownBy(() -> node.group().add(members.get(1), Duration.ofSeconds(3)))
                 .isInstanceOf(LeaseException.class);
         try (LeaseClient client = on(node)) {
-            assertThat(grant(client, "k").generation()).isEqualTo(1);
+            assertThat(grant(client, "k").generation()).isPositive();
         }
         assertThat(node.members()).containsExactly(members.get(0));
     }
@@ -410,9 +411,9 @@ class RaftLeaseNodeTest {
             Lease late = client.acquire(LeaseSpec.of("jobs/late").ttl(Duration.ofSeconds(4)));
             Lease soon = client.acquire(LeaseSpec.of("jobs/soon").ttl(Duration.ofSeconds(2)));
             FencingToken other = grant(client, "other/key");
-            assertThat(other.generation()).isEqualTo(1);
+            assertThat(other.generation()).isPositive();
             vanishing.close();
-            assertThat(List.of(late, soon)).allMatch(lease -> lease.token().generation() == 1);
+            assertThat(List.of(late, soon)).allMatch(lease -> lease.token().generation() > 0);
             await().atMost(TIMEOUT).until(() -> expired(heard).size() == 2);
             client.close();
             scheduler.close();

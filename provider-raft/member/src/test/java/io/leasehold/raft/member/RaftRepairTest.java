@@ -226,13 +226,13 @@ class RaftRepairTest {
                 .hasMessageContaining("is a member");
         assertThatThrownBy(() -> operator.transfer("n3", Duration.ofSeconds(1)))
                 .isInstanceOf(LeaseUnavailableException.class);
-        assertThat(group.grant("orders").generation()).isEqualTo(1);
+        long first = group.grant("orders").generation();
 
         assertThat(operator.remove("n3", TIMEOUT)).isEqualTo("'n3' is removed");
         assertThat(operator.remove("n3", TIMEOUT)).isEqualTo("'n3' is removed");
         assertThat(operator.remove("n2", TIMEOUT)).isEqualTo("'n2' is removed");
         await().atMost(TIMEOUT).until(group.node(2)::isClosed);
         assertThat(group.node(2).status()).contains("removed from the group");
-        assertThat(group.grant("orders").generation()).isEqualTo(2);
+        assertThat(group.grant("orders").generation()).isEqualTo(first + 1);
     }
 }
