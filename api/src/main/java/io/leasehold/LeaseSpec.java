@@ -47,6 +47,7 @@ public final class LeaseSpec {
         private Optional<Duration> atMostFor = Optional.empty();
         private Duration lockDelay = Duration.ZERO;
         private boolean waitsOutDeadHolder;
+        private boolean waitsOutByDefault = true;
         private boolean takesFinishedHold;
         private boolean waitsOutFinishedHold;
         private boolean isShortLived;
@@ -70,6 +71,7 @@ public final class LeaseSpec {
         copy.atMostFor = values.atMostFor;
         copy.lockDelay = values.lockDelay;
         copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
+        copy.waitsOutByDefault = values.waitsOutByDefault;
         copy.takesFinishedHold = values.takesFinishedHold;
         copy.waitsOutFinishedHold = values.waitsOutFinishedHold;
         copy.isShortLived = values.isShortLived;
@@ -89,13 +91,20 @@ public final class LeaseSpec {
 
         /** For one lease of a call that takes several. That call itself sets the minimum hold and the limit, and says how to wait. */
         public static LeaseSpec partOf(LeaseSpec whole, String key) {
-            return whole.with(part -> {
+            return withoutStay(whole).with(part -> {
                 part.key = of(key).key();
                 part.minimumHold = Duration.ZERO;
                 part.atMostFor = Optional.empty();
-                part.waitsOutDeadHolder = false;
-                part.waitsOutFinishedHold = false;
                 part.onHeldByOther = record -> {};
+            });
+        }
+
+        /** For a call that must not stay beyond its timeout. */
+        public static LeaseSpec withoutStay(LeaseSpec spec) {
+            return spec.with(values -> {
+                values.waitsOutDeadHolder = false;
+                values.waitsOutByDefault = false;
+                values.waitsOutFinishedHold = false;
             });
         }
 
@@ -103,9 +112,15 @@ public final class LeaseSpec {
         public static LeaseSpec waitingAs(LeaseSpec whole, LeaseSpec derived) {
             return derived.with(part -> {
                 part.waitsOutDeadHolder = whole.values.waitsOutDeadHolder;
+                part.waitsOutByDefault = whole.values.waitsOutByDefault;
                 part.takesFinishedHold = whole.values.takesFinishedHold;
                 part.waitsOutFinishedHold = whole.values.waitsOutFinishedHold;
             });
+        }
+
+        /** Whether a call may stay for a dead holder although the spec does not ask for that. Not with a minimum hold, and not for a part. */
+        public static boolean waitsOutByDefault(LeaseSpec spec) {
+            return spec.values.waitsOutByDefault && !spec.values.takesFinishedHold;
         }
 
         /** Whether one ttl of watching suffices for a minimum hold that should have ended. True for a spec with a hold, and for its parts. */
@@ -248,7 +263,7 @@ public final class LeaseSpec {
      *
      * <p>Where the store does not tell how old a record is, a new client cannot see that the hold of a closed client is over. So if the last hold should have
      * ended by the wall clock, a call with such a spec watches the key for up to its own ttl, and then takes it. That call stays beyond its timeout, also
-     * {@code tryAcquire}. It does not stay for a holder that has not released the key; see {@link #waitOutDeadHolder} for that.
+     * {@code tryAcquire}. Such a spec does not stay for a holder that has not released the key; see {@link #waitOutDeadHolder} for that.
      *
      * @param minimumHold from zero to the provider's largest ttl
      */
@@ -286,9 +301,11 @@ public final class LeaseSpec {
     }
 
     /**
-     * Lets a call stay beyond its timeout, also {@code tryAcquire}, if the holder seems to be dead. Set this in short-lived processes, such as
-     * functions, batch jobs and nightly runs. A client takes a key over only after the holder was silent for its ttl. Where the store does not tell
-     * how old a record is, a process has to see that itself, and a process that asks once never would.
+     * Lets a call stay beyond its timeout, also {@code tryAcquire}, for any holder that seems to be dead. A client takes a key over only after the holder
+     * was silent for its ttl. Where the store does not tell how old a record is, the caller has to see that itself, and so it stays.
+     *
+     * <p>By default, a call stays only if the holder's ttl and {@link #lockDelay} come to a minute or less. It does not stay for a minimum hold, with a
+     * {@link #minimumHold} of its own, or on the clock of a test. This method lifts those limits.
      *
      * <p>Wall clocks only decide whether the call stays: it does if the lease should have ended by now. It ends with a refusal as soon as the
      * holder sends a heartbeat or another client is granted the key. Otherwise it gets the key after the holder's ttl, and after one more if an

@@ -69,7 +69,7 @@ final class BackgroundReleases {
     private void abandon(Release release) {
         open.remove(release);
         HeldLease lease = release.lease;
-        if (lease.isFreed || lease.endReason() != LossReason.RESIGNED) {
+        if (lease.isFreed || lease.isLeft || lease.endReason() != LossReason.RESIGNED) {
             release.told.complete(null);
         } else {
             release.told.completeExceptionally(

@@ -11,6 +11,7 @@ import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,6 +147,16 @@ final class ClientThreads implements AutoCloseable {
     /** As {@link #request}, for a release, which must not wait behind acquires. */
     void release(Runnable task) {
         offer(releases, marked(task));
+    }
+
+    /** Runs each task as {@link #release} does. Completes when all have ended. */
+    CompletableFuture<Void> releaseAll(Stream<Runnable> work) {
+        return CompletableFuture.allOf(work.map(
+                        task -> CompletableFuture.runAsync(task, this::release).exceptionally(e -> {
+                            LOG.error("a task of the client failed", e);
+                            return null;
+                        }))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /** How many tasks wait for one of the client's own threads. */

@@ -17,6 +17,7 @@ import io.leasehold.client.Piggyback.LocalTurns;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.internal.EndOfLease;
 import io.leasehold.internal.shutdown.Abandonable;
+import io.leasehold.internal.shutdown.ThreadBound;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.lang.ref.Reference;
 import java.time.Duration;
@@ -100,6 +101,15 @@ final class HeldLease {
 
     /** Whether its work may go on although nobody waits for that any more. A client that closes then leaves the key to expire. */
     volatile boolean isAbandoned;
+
+    /** The application's thread to which a blocking call has returned the lease; null if any thread may work under it. */
+    volatile @Nullable Thread worker;
+
+    /** Whether a client that closed has left the key to expire. A release has nothing to do then. */
+    volatile boolean isLeft;
+
+    /** Completes when a release has been tried, which shows that the work is over. */
+    final CompletableFuture<Void> released = new CompletableFuture<>();
 
     final EndOfLease ended = new EndOfLease();
 
@@ -259,7 +269,7 @@ final class HeldLease {
     }
 
     /** The application's side of a lease. */
-    static final class Handle implements Lease, Abandonable {
+    static final class Handle implements Lease, Abandonable, ThreadBound {
 
         private final HeldLease lease;
         private final Releaser releaser;
@@ -345,6 +355,18 @@ final class HeldLease {
         @Override
         public void abandon() {
             lease.isAbandoned = true;
+        }
+
+        @Override
+        public boolean isLeft() {
+            return lease.isLeft;
+        }
+
+        @Override
+        public void bindTo(@Nullable Thread worker) {
+            // a thread of the client takes leases for recipes, and may end while they work
+            boolean isOfClient = Thread.currentThread().equals(worker) && releaser.isOnThreadOfClient();
+            lease.worker = isOfClient ? null : worker;
         }
 
         @Override

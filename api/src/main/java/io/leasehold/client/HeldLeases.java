@@ -68,17 +68,26 @@ final class HeldLeases {
             Duration waited = Duration.ofNanos(now - caller.calledAt);
             return new LeaseEvent.Granted(lease.fence, guard.holder(), window.deadline(), waited, now);
         });
-        if (calls.isClosing()) {
-            releaser.giveBack(lease);
-            calls.requireNotClosed();
-        }
+        giveBackIfClosing(lease);
         keepAlive.watchExpiry(lease);
         return lease;
     }
 
-    /** Gives the lease to the application, and starts its heartbeats. */
+    private void giveBackIfClosing(HeldLease lease) {
+        if (calls.isClosing()) {
+            releaser.giveBack(lease);
+            calls.requireNotClosed();
+        }
+    }
+
+    /**
+     * Gives the lease to the application, and starts its heartbeats.
+     *
+     * @throws IllegalStateException if the client closes, which may have freed the key because no work had begun
+     */
     Lease handle(HeldLease lease, @Nullable StackFrame callSite) {
         keepAlive.start(lease);
+        giveBackIfClosing(lease); // must follow the start
         HeldLease.Handle handle = new HeldLease.Handle(lease, releaser, keepAlive);
         leaks.track(handle, lease, callSite);
         return handle;
@@ -162,10 +171,10 @@ final class HeldLeases {
                 .toList();
     }
 
-    /** Ends all leases in this client, and returns those whose keys are now to be freed. */
+    /** Ends all leases in this client, and returns them. */
     List<HeldLease> resignAll() {
         return leases.values().stream()
-                .filter(lease -> lease.end(LossReason.RESIGNED) && !lease.isAbandoned)
+                .filter(lease -> lease.end(LossReason.RESIGNED))
                 .toList();
     }
 }

@@ -61,10 +61,12 @@ final class LeakDetector {
     }
 
     void track(Handle handle, HeldLease lease, @Nullable StackFrame callSite) {
+        noticeDropped(); // a client whose leases are all short sends no heartbeat, and the queue keeps released leases
+        // in the heap
         lease.tracked = new Tracked(handle, lease, callSite, dropped);
     }
 
-    /** The client calls this before each heartbeat, and sends none for these leases. */
+    /** The client calls this at each grant and before each heartbeat, and sends none for these leases. */
     void noticeDropped() {
         for (Reference<?> next = dropped.poll(); next != null; next = dropped.poll()) {
             if (next instanceof Tracked tracked && tracked.lease.isHeld()) {

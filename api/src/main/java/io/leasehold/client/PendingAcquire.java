@@ -9,6 +9,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.client.Piggyback.LocalTurns;
+import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;

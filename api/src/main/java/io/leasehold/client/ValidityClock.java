@@ -36,6 +36,10 @@ final class ValidityClock {
         this.anchor = sample();
     }
 
+    LeaseClock source() {
+        return clock;
+    }
+
     /** How wall and boot time stood to monotonic time. Only differences have a meaning. */
     private record Anchor(long spread, long wallMinusNano, OptionalLong bootMinusNano) {}
 

@@ -9,6 +9,9 @@ public final class AttributeSize {
     /** The attribute that a client adds during a move. It takes no room from the application. */
     public static final String MARK_OF_MOVE = "leasehold.move";
 
+    /** The attribute of a lease under which no work runs. Its holder only passes through, or frees what a dead holder has left. */
+    public static final String PASSING = "leasehold.passing";
+
     /** The name, two ids and a space. */
     private static final int BYTES_OF_MARK = 79;
 

@@ -99,7 +99,7 @@ record MoveParty(LeaseClient client) {
     LeaseSpec spec(String key, long term, Map<String, String> attributes) {
         Map<String, String> own = new HashMap<>(attributes);
         own.remove(LeaseSpec.MINIMUM_HOLD);
-        return LeaseSpec.of(key)
+        return LeaseSpec.Copies.withoutStay(LeaseSpec.of(key)) // each caller has a loop with a deadline of its own
                 .holder(HOLDER)
                 .ttl(Durations.max(SHORTEST_TTL, client.traits().smallestTtl()))
                 .term(new MoveTerm(term))

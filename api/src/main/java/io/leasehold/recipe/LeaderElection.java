@@ -115,11 +115,9 @@ public final class LeaderElection implements AutoCloseable {
      * }
      * }</pre>
      *
-     * <p>Close the election before its client. Closing the client frees the key at once, so the next leader would start while {@code onStop} still runs.
-     *
      * @param onStart starts the work and returns. It is interrupted if the leadership ends meanwhile. An exception gives the leadership up
      * @param onStop stops the work, and returns when it has ended. It follows each {@code onStart} exactly once, also one that threw, and is not interrupted.
-     *     Unless the lease was lost or the client closed, nobody else is elected before it returns
+     *     Unless the lease was lost, or expires because the client was closed, nobody else is elected before it returns
      */
     public static LeaderElection start(LeaseClient client, LeaseSpec spec, Callback onStart, Callback onStop) {
         return startGuarded(client, spec, UNGUARDED, onStart, onStop);

@@ -6,6 +6,7 @@ import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.recipe.internal.Waits;
 import io.leasehold.recipe.internal.slots.BatchReader;
 import io.leasehold.recipe.internal.slots.DerivedKeys;
@@ -95,13 +96,15 @@ public final class LeaseSet implements AutoCloseable {
             }
             boolean hasWaited = false;
             for (LeaseSpec spec : specs) {
-
-                Optional<Lease> free = hasWaited || wait.isOver() ? Optional.empty() : client.tryAcquire(spec);
+                List<LeaseSpec> later = specs.subList(held.size() + 1, specs.size());
+                Optional<Lease> free = hasWaited || wait.isOver()
+                        ? Optional.empty()
+                        : client.tryAcquire(LeaseSpec.Copies.withoutStay(spec));
                 if (free.isEmpty() && !hasWaited && !wait.isOver() && !client.isLockService()) {
                     hasWaited = true;
-                    observe(client, specs.subList(held.size() + 1, specs.size()), wait);
+                    observe(client, later, wait);
                 }
-                Lease lease = free.isPresent() ? free.get() : client.acquire(spec, wait.left());
+                Lease lease = free.isPresent() ? free.get() : await(client, spec, later, wait);
                 held.add(lease);
                 spec.atMostFor().ifPresent(limit -> lease.holdAtMostFor(UNTIL_COMPLETE));
             }
@@ -119,6 +122,21 @@ public final class LeaseSet implements AutoCloseable {
                 new LeaseSet(held).close();
             }
             throw e;
+        }
+    }
+
+    /** Reads the later keys before it stays for a dead holder, or it could stay at each of them. */
+    private static Lease await(LeaseClient client, LeaseSpec spec, List<LeaseSpec> later, Deadline wait)
+            throws InterruptedException {
+        try {
+            return client.acquire(LeaseSpec.Copies.withoutStay(spec), wait.left());
+        } catch (LeaseHeldByOtherException e) {
+            if (client.isLockService()
+                    || SuspectedDeadHolder.of(e.record(), spec, client.clock()).isEmpty()) {
+                throw e;
+            }
+            observe(client, later, Waits.unlimited(client));
+            return client.acquire(spec, Duration.ZERO);
         }
     }
 

@@ -275,6 +275,7 @@ public final class Partitions implements AutoCloseable {
         try {
             if (!assignments.isOwnThread() && !CallbackWait.await(ended, assignments::awaitedThreads)) {
                 assignments.abandon();
+                workers.abandon();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

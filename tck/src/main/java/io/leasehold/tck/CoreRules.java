@@ -16,6 +16,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.history.HistorySummary;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
@@ -254,6 +255,15 @@ interface CoreRules {
             }
             kit.pass(kit.ttl(0.1));
         }
+    }
+
+    /** A client that closes leaves a key to expire if its work may still run. So closing the provider must not free it. */
+    @LeaseRule(id = "2.1")
+    @ShortRun
+    default void r2_1_closingAProviderFreesNoKey(String key, KitClient holder, KitClient rival) {
+        holder.grant(holder.request(key, 0).withTtl(LeaseSpec.DEFAULT_TTL));
+        holder.bare().close();
+        rival.requireRefused(key, "an acquire after the holder's provider was closed without a release");
     }
 
     /** Clients come and go, and are cut off and come back. Never do two of them believe at one time that they hold a key. */

@@ -2,6 +2,7 @@ package io.leasehold.testing;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.internal.AsyncAcquire;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -42,7 +43,7 @@ record Observed(Object behind, Consumer<Lease> onLook) implements InvocationHand
             }
             return answer;
         }
-        return answer instanceof CompletableFuture<?> asked ? outer(asked) : observed(answer);
+        return answer instanceof AsyncAcquire asked ? outer(asked) : observed(answer);
     }
 
     /** What a client answers, with observed leases in it. */
@@ -58,16 +59,16 @@ record Observed(Object behind, Consumer<Lease> onLook) implements InvocationHand
     }
 
     /** The outer future fails as the inner one, and cancels it; a grant that came too late for that is given back. */
-    private CompletableFuture<Object> outer(CompletableFuture<?> asked) {
-        CompletableFuture<Object> outer = new CompletableFuture<>();
+    private CompletableFuture<Lease> outer(AsyncAcquire asked) {
+        AsyncAcquire outer = new AsyncAcquire();
         CompletableFuture<?> unused = asked.whenComplete((lease, error) -> {
             if (error != null) {
                 outer.completeExceptionally(error);
-            } else if (!outer.complete(observed(lease))) {
-                ((Lease) lease).close();
+            } else if (!outer.complete((Lease) observed(lease))) {
+                lease.close();
             }
         });
-        CompletableFuture<Object> unusedToo = outer.whenComplete((lease, error) -> asked.cancel(true));
+        AsyncAcquire.observe(outer, (lease, error) -> asked.cancel(true));
         return outer;
     }
 }

@@ -3,6 +3,7 @@ package io.leasehold.testing;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
+import io.leasehold.internal.AsyncAcquire;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -65,7 +66,7 @@ final class StalledWaits implements AutoCloseable {
     /** Runs a task that is due already if the test does not, and lets no time pass. Closing partitions waits for such tasks. */
     void watchDueTask(CompletableFuture<?> ended) {
         LeaseScheduler.Timer timer = timers.schedule(() -> clock.advance(Duration.ZERO), PATIENCE_FOR_DUE_TASK);
-        CompletableFuture<?> unused = ended.whenComplete((result, error) -> timer.cancel());
+        AsyncAcquire.observe(ended, (result, error) -> timer.cancel());
     }
 
     private void check(long deadline, Duration patience, CompletableFuture<?> ended) {
@@ -83,7 +84,7 @@ final class StalledWaits implements AutoCloseable {
                     check(Math.max(deadline, clock.nanoTime() + PATIENCE.toNanos()), PATIENCE, ended);
                 },
                 patience);
-        CompletableFuture<?> unused = ended.whenComplete((result, error) -> timer.cancel());
+        AsyncAcquire.observe(ended, (result, error) -> timer.cancel());
     }
 
     /** The next test gets the whole patience again. */

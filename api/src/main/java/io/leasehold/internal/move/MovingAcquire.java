@@ -17,6 +17,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.internal.AsyncAcquire;
+import io.leasehold.internal.AttributeSize;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,9 +37,6 @@ import org.jspecify.annotations.Nullable;
  * <p>No thread waits. One step runs at a time, on a thread of either client.
  */
 final class MovingAcquire {
-
-    /** Marks the leases that a recipe holds for a moment. Their terms say something to the recipe, and nothing to a gate. */
-    private static final String PASSING = "leasehold.passing";
 
     private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -79,7 +77,7 @@ final class MovingAcquire {
         if (timeout.isNegative()) {
             throw new IllegalArgumentException("timeout is " + Durations.text(timeout) + "; the minimum is 0");
         }
-        CompletableFuture<Lease> unused = result.whenComplete((lease, error) -> pending.cancel(false));
+        AsyncAcquire.observe(result, (lease, error) -> pending.cancel(false));
         Optional<MoveRecord> move = stores.known();
         if (move.isPresent() && !awaitsOldStore(move.get())) {
             askNew(move.get());
@@ -125,7 +123,8 @@ final class MovingAcquire {
     }
 
     private void requireNoOwnTerm() {
-        if (namesTerm() && !spec.attributes().containsKey(PASSING)) {
+        // the term of a passing lease says something to its recipe, and nothing to a gate
+        if (namesTerm() && !spec.attributes().containsKey(AttributeSize.PASSING)) {
             throw new IllegalArgumentException(
                     "the spec of '" + spec.key() + "' names a term of its own, but a live move has to raise the term;"
                             + " stop the application, and use 'leasehold export' and 'leasehold import'");

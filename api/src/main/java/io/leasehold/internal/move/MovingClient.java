@@ -16,6 +16,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.internal.lockservice.NotOffered;
+import io.leasehold.internal.shutdown.ThreadBound;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -213,7 +214,7 @@ public final class MovingClient implements LeaseClient {
         }
         CompletableFuture<Lease> asked = acquireAsync(spec, timeout);
         try {
-            return asked.get();
+            return ThreadBound.bindToThisThread(asked.get());
         } catch (InterruptedException e) {
             if (!asked.cancel(false) && !asked.isCompletedExceptionally()) {
                 CompletableFuture<Void> unused = asked.join().releaseAsync();
@@ -340,11 +341,13 @@ public final class MovingClient implements LeaseClient {
 
     @Override
     public void close() {
-        leases.all().forEach(lease -> {
+        List<MovingLease> open = leases.all();
+        open.forEach(lease -> {
             boolean unused = lease.resign();
         });
         watches.forEach(MovingWatch::close);
         stores.source.close();
+        open.stream().filter(MovingLease::isLeft).forEach(MovingLease::abandon); // one wait is enough
         stores.next.client().close();
         ownThreads.ifPresent(ExecutorService::shutdown);
     }

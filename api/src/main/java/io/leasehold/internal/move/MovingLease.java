@@ -10,6 +10,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.internal.EndOfLease;
 import io.leasehold.internal.shutdown.Abandonable;
+import io.leasehold.internal.shutdown.ThreadBound;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * A key that is held in the new store and, until the switch, in the old one. It has the lease id of the new store, so that it keeps its identity. It is
  * held while both parts are, except that the switch ends the need for the old part. Thread-safe.
  */
-final class MovingLease implements Lease, Abandonable {
+final class MovingLease implements Lease, Abandonable, ThreadBound {
 
     private final Stores stores;
     private final MovingLeases all;
@@ -127,6 +128,9 @@ final class MovingLease implements Lease, Abandonable {
         do {
             judged = inOld;
         } while (judged != null && settle() && !dropIfHeld(judged));
+        if (judged != null && inOld == null) { // or the old client would wait for it when it closes
+            CompletableFuture<Void> unused = judged.releaseAsync();
+        }
     }
 
     private synchronized boolean dropIfHeld(Lease old) {
@@ -230,6 +234,16 @@ final class MovingLease implements Lease, Abandonable {
     @Override
     public void abandon() {
         parts().forEach(part -> Abandonable.abandon(part));
+    }
+
+    @Override
+    public boolean isLeft() {
+        return parts().stream().anyMatch(part -> part instanceof ThreadBound known && known.isLeft());
+    }
+
+    @Override
+    public void bindTo(@Nullable Thread worker) {
+        parts().forEach(part -> ThreadBound.bind(part, worker));
     }
 
     /** Returns whether the lease was held until now. */

@@ -73,6 +73,11 @@ public final class CallbackWait {
         }
     }
 
+    /** Whether the thread runs no code of the application any more, because it has ended or is inside {@code System.exit}. */
+    public static boolean hasStopped(Thread thread) {
+        return !thread.isAlive() || isInExit(thread.getStackTrace());
+    }
+
     private static boolean isStuck(Thread thread) {
         return isInExit(thread.getStackTrace()) || waitsForEver(thread.getId(), new HashSet<>());
     }

@@ -1,6 +1,7 @@
 package io.leasehold.recipe.internal;
 
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.AttributeSize;
 import java.util.OptionalInt;
 
 /** The attributes that several recipes store in their records. */
@@ -12,8 +13,8 @@ public final class RecipeAttributes {
     /** The attribute with the number that a holder has changed to. {@link #COUNT} then has the former one. */
     public static final String NEW_COUNT = "leasehold.newCount";
 
-    /** The attribute of a lease under which no work runs. Its holder only passes through, or frees what a dead holder has left. */
-    public static final String PASSING = "leasehold.passing";
+    /** See {@link AttributeSize#PASSING}. */
+    public static final String PASSING = AttributeSize.PASSING;
 
     private RecipeAttributes() {}
 

@@ -11,6 +11,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.internal.AsyncAcquire;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
@@ -92,7 +93,7 @@ public final class ObservedLeaseClient implements LeaseClient {
             wait.failed(e);
             throw e;
         }
-        CompletableFuture<Lease> unused = result.whenComplete((lease, error) -> {
+        AsyncAcquire.observe(result, (lease, error) -> {
             if (error == null) {
                 wait.ended(Wait.GRANTED);
             } else {

@@ -64,6 +64,18 @@ class ObservedLeaseClientTest {
     }
 
     @Test
+    void theObservationDoesNotKeepACallGoingWhoseStageWasCancelled() throws Exception {
+        Lease held = ann.acquire("order/7");
+        client.acquireAsync("order/7", Duration.ofHours(1))
+                .thenAccept(Lease::close)
+                .cancel(false);
+        assertThat(observed).hasSingleObservationThat().hasLowCardinalityKeyValue("outcome", "cancelled");
+        held.release();
+        leases.advance(Duration.ofSeconds(1));
+        assertThat(ann.tryAcquire("order/7")).isPresent();
+    }
+
+    @Test
     void aFreeKeyHasNobodyToWaitFor() throws Exception {
         client.acquire("order/7").release();
         assertThat(observed)

@@ -115,6 +115,36 @@ class StoreMoveTest {
     }
 
     @Test
+    void aCancelledStageLeavesTheKeyInNeitherStore() throws Exception {
+        there.begin();
+        LeaseClient moving = both(first, second);
+        Lease held = only(first).acquire(spec("orders"), WAIT);
+        CompletableFuture<Lease> call = moving.acquireAsync(spec("orders"), WAIT);
+        assertThat(call.thenAccept(Lease::close).cancel(false)).isTrue();
+        assertThat(call).isCancelled();
+        held.release();
+        both(first, second).acquire(spec("orders"), Duration.ofSeconds(2)).close();
+    }
+
+    @Test
+    void aClientThatClosesWaitsOnceAndFreesOnlyTheKeysOfItsOwnThread() throws Exception {
+        there.begin();
+        LeaseClient moving = both(first, second);
+        Lease own = moving.acquire(LeaseSpec.of("own"), WAIT);
+        Lease atWork = moving.acquireAsync(LeaseSpec.of("at-work"), WAIT).get();
+        long began = System.nanoTime();
+        moving.close();
+        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(10));
+        for (FlakyProvider store : List.of(first, second)) {
+            assertThat(only(store).inspect(own.key()).orElseThrow().namesLease())
+                    .isFalse();
+            assertThat(only(store).inspect(atWork.key()).orElseThrow().namesLease())
+                    .isTrue();
+        }
+        atWork.release();
+    }
+
+    @Test
     void tokensGrowThereAndBackAndALeaseOutlastsTheSwitch() throws Exception {
         FencingGate gate = FencingGate.inMemory();
         LeaseSpec orders = spec("orders");

@@ -102,6 +102,7 @@ class ExitFromCallbacksTest {
                 builder.movingTo(next);
             }
             LeaseClient client = builder.open();
+            Lease ofMain = client.acquire("main"); // is freed, because this thread ends up inside System.exit
             List<AutoCloseable> recipes = new ArrayList<>();
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
                 try {
@@ -152,6 +153,7 @@ class ExitFromCallbacksTest {
                 arriveAndExit();
                 return null;
             });
+            ofMain.close();
         }
 
         /** A worker begins after an eighth of its ttl. */

@@ -78,7 +78,7 @@ class ArchitectureTest {
         ARROWS.put(WATCHDOG, List.of(ROOT, SPI, RECIPE));
         ARROWS.put(SQL, List.of(ROOT));
         ARROWS.put(FENCING, List.of(ROOT, SPI, SQL, MOVING_CLIENT));
-        ARROWS.put(TESTING, List.of(ROOT, SPI, CLIENT, RECORD_STORE));
+        ARROWS.put(TESTING, List.of(INTERNAL, ROOT, SPI, CLIENT, RECORD_STORE));
         ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
         ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));
         ARROWS.put(MANIFEST, List.of(ROOT, SPI));

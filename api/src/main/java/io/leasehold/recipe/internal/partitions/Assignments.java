@@ -111,7 +111,7 @@ public final class Assignments {
     private LeaseScheduler.Timer afterMaxHoldUp(Runnable task) {
         CompletableFuture<Void> timer = client.schedule(task, maxHoldUp());
         CompletableFuture<Void> unused = timer.exceptionally(error -> {
-            if (!timer.isCancelled()) { // the client has closed, so the keys are free already
+            if (!timer.isCancelled()) { // the client closes, and waits only briefly
                 DaemonThreads.start("leasehold-partitions-stop", task);
             }
             return null;

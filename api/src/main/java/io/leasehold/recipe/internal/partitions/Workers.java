@@ -6,6 +6,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
 import io.leasehold.internal.FailureDetector;
+import io.leasehold.internal.shutdown.ThreadBound;
 import io.leasehold.recipe.CountMismatchException;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeKey.Part;
@@ -47,7 +48,8 @@ public final class Workers {
     /** What the seat is to tell. */
     private final Map<String, String> attributes = new HashMap<>();
 
-    private @Nullable Lease seat;
+    private volatile @Nullable Lease seat;
+    private volatile @Nullable Thread abandonedBy;
     private Map<String, String> publishedAttributes = Map.of();
     private boolean mayReclaim;
     private CountConflicts conflicts;
@@ -153,6 +155,7 @@ public final class Workers {
                 List<LeaseRecord> alive =
                         seats.alive(all.stream().filter(this::agrees).toList());
                 seat = taken;
+                bindSeat();
                 publishedAttributes = Map.copyOf(attributes);
                 see(alive);
             }
@@ -279,6 +282,17 @@ public final class Workers {
             left.close();
         }
         return left != null;
+    }
+
+    /** Nobody waits for the work any more, so a client that this thread closes need not wait for the seat. For any thread. */
+    public void abandon() {
+        abandonedBy = Thread.currentThread();
+        bindSeat();
+    }
+
+    /** The seat keeps workers with another number out, so it does not belong to the thread that took it: it waits for all work. */
+    private synchronized void bindSeat() {
+        Optional.ofNullable(seat).ifPresent(held -> ThreadBound.bind(held, abandonedBy));
     }
 
     /** Lets the others read all seats. */

@@ -2,6 +2,7 @@ package io.leasehold.recipe.internal.permits;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.internal.AsyncAcquire;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,7 +20,7 @@ public final class BackgroundAcquire {
     private final LeaseClient client;
     private final Deadline wait;
     private final PermitCall call;
-    private final CompletableFuture<Lease> result = new CompletableFuture<>();
+    private final CompletableFuture<Lease> result = new AsyncAcquire();
     private volatile CompletableFuture<Void> pause = new CompletableFuture<>();
 
     private BackgroundAcquire(LeaseClient client, Deadline wait, PermitCall call) {
@@ -31,7 +32,7 @@ public final class BackgroundAcquire {
     /** Does not block. */
     public static CompletableFuture<Lease> start(LeaseClient client, Deadline wait, PermitCall call) {
         BackgroundAcquire acquire = new BackgroundAcquire(client, wait, call);
-        CompletableFuture<Lease> unused = acquire.result.whenComplete((lease, error) -> acquire.pause.cancel(false));
+        AsyncAcquire.observe(acquire.result, (lease, error) -> acquire.pause.cancel(false));
         acquire.step();
         return acquire.result;
     }

@@ -3,6 +3,7 @@ package io.leasehold.recipe.internal.permits;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.recipe.CountMismatchException;
 import io.leasehold.recipe.RecipeKey.Part;
 import io.leasehold.recipe.internal.slots.BatchReader;
@@ -31,8 +32,6 @@ public final class PermitCountCheck {
 
     /** The attribute of a holder of the queue's key who waits for no permit. */
     static final String NOTING = "leasehold.noting";
-
-    private static final Duration SLACK = Duration.ofSeconds(2);
 
     private final SlotAllocator slots;
     private final DerivedKeys keys;
@@ -92,19 +91,18 @@ public final class PermitCountCheck {
             return Durations.min(pause, wait.left());
         } else if (!conflicts.isSilent(other)) {
             throw conflicts.mismatch(other);
-        } else if (!keys.spec().waitsOutDeadHolder() && !staysForHold(other)) {
+        } else if (!keys.spec().waitsOutDeadHolder() && !stays(other)) {
             throw slots.detector.see(other).refusal(slots.client.clock());
         }
         return pause;
     }
 
     /** The stay has a limit, because a store that tells ages keeps the hold if this wall clock is wrong. */
-    private boolean staysForHold(LeaseRecord other) {
-        return slots.staysForHold(other)
-                && wait.elapsed()
-                                .minus(wait.timeout())
-                                .compareTo(keys.spec().ttl().plus(SLACK))
-                        < 0;
+    private boolean stays(LeaseRecord other) {
+        Duration stayed = wait.elapsed().minus(wait.timeout());
+        return SuspectedDeadHolder.of(other, keys.spec(), slots.client.clock())
+                .filter(holder -> stayed.compareTo(holder.longestStay()) < 0)
+                .isPresent();
     }
 
     private void note() throws InterruptedException {

@@ -7,6 +7,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.internal.FailureDetector;
+import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeKey.Part;
@@ -154,6 +155,11 @@ public final class SlotAllocator {
         return detector.isSilent(held)
                 || keys.reclaims(held)
                 || client.traits().capabilities().contains(Capability.INSTANT_TAKEOVER);
+    }
+
+    /** Whether the spec lets a call stay beyond its timeout for the holder of this record. */
+    public boolean staysFor(LeaseRecord held) {
+        return SuspectedDeadHolder.of(held, keys.spec(), client.clock()).isPresent();
     }
 
     /** Whether the record is a minimum hold that should have ended, and the spec lets a call stay for that. */
