@@ -54,7 +54,7 @@ final class Application {
                 .lockDelay(VirtualTime.seconds(scenario.lockDelay))
                 .minimumHold(VirtualTime.seconds(scenario.minimumHold));
         chosen = chance.of(0.5) ? world.withoutOwnTerm(chosen, number) : chosen.term(world::term);
-        chosen = isShortLived ? chosen.waitOutDeadHolder() : chosen;
+        chosen = isShortLived && !staysByDefault() ? chosen.waitOutDeadHolder() : chosen;
         if ((number + 1) % scenario.plainOneIn != 0) {
             chosen = chosen.shortLived();
         }
@@ -82,6 +82,14 @@ final class Application {
         return chosen.onHeldByOther(record -> world.count("refusals told to a listener"));
     }
 
+    /** Whether each of its processes waits out each dead holder unasked. */
+    private boolean staysByDefault() {
+        return scenario.hasRunningClocks
+                && world.code.size() == 1
+                && scenario.minimumHold == 0
+                && scenario.expiry() <= 60;
+    }
+
     HolderId holder() {
         return spec.holder().orElseGet(() -> HolderId.of(node.machine.name));
     }
@@ -89,7 +97,8 @@ final class Application {
     /** Starts a new process. */
     void start(double delay) {
         String name = "node-%03d-%04d-5e0c91aa".formatted(number, ++starts);
-        Node started = new Node(world, new Machine(world.time, name, roundTrip, rate, clockOffset), builder -> builder);
+        Machine machine = Machine.of(scenario.hasRunningClocks, world.time, name, roundTrip, rate, clockOffset);
+        Node started = new Node(world, machine, builder -> builder);
         inProcess.forEach(application -> application.runIn(started, delay));
     }
 
@@ -140,7 +149,7 @@ final class Application {
         }
         world.progress.asked(this);
         // a call that may stay would block its thread outside of virtual time
-        if (timeout == 0 && !isShortLived && scenario.minimumHold == 0) {
+        if (timeout == 0 && !isShortLived && scenario.minimumHold == 0 && !scenario.hasRunningClocks) {
             tryOnce(asking);
             return;
         }

@@ -276,7 +276,7 @@ final class Connection implements RecordStore {
 
     @Override
     public long leastFirstGeneration() {
-        return scenario.numbersWrites ? highestVersion : 1;
+        return scenario.numbersWrites ? Math.max(1, highestVersion) : 0;
     }
 
     @Override

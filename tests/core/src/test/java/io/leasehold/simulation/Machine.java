@@ -2,6 +2,7 @@ package io.leasehold.simulation;
 
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
+import io.leasehold.internal.RunningClock;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Where one process runs. Its clocks have their own rate, its wall clock steps, and its monotonic clock stops in a suspend. It can be paused, cut
  * from the network, and switched off.
  */
-final class Machine implements LeaseClock {
+class Machine implements LeaseClock {
 
     static final long START_MILLIS = 1_780_000_000_000L;
 
@@ -41,6 +42,25 @@ final class Machine implements LeaseClock {
         this.rate = rate;
         this.wallOffset = wallOffset + time.now();
         this.bootNanos = time.nanos();
+    }
+
+    static Machine of(
+            boolean isRunning, VirtualTime time, String name, double roundTrip, double rate, double wallOffset) {
+        return isRunning
+                ? new Running(time, name, roundTrip, rate, wallOffset)
+                : new Machine(time, name, roundTrip, rate, wallOffset);
+    }
+
+    /** Clients take its clock for the system's, and so use the defaults that a test's clock turns off. */
+    static final class Running extends Machine implements RunningClock {
+        Running(VirtualTime time, String name, double roundTrip, double rate, double wallOffset) {
+            super(time, name, roundTrip, rate, wallOffset);
+        }
+
+        @Override
+        public long wallMicros() {
+            return wallMillis() * 1_000;
+        }
     }
 
     private long runningNanos() {

@@ -10,7 +10,13 @@ enum Mutant {
             "spi/QueueRules.java", "return NEWCOMER_BYTES + doublings * PLACE_BYTES;", "return QUEUE_BYTES;"),
     EVERY_CALLER_GETS_A_PLACE("spi/QueueRules.java", "|| !staysForTurn(record, request.patience(), remaining)", ""),
     NO_POLL_AT_THE_TIMEOUT("client/WaitQueue.java", "isNotified = plan.isNotified();", ""),
-    NOBODY_WAITS_OUT_A_DEAD_HOLDER("client/SuspectedDeadHolder.java", "if (isPlausible ||", "if (true ||"),
+    NOBODY_WAITS_OUT_A_DEAD_HOLDER("client/Waiters.java", "if (caller.waitsOutHolder() ||", "if (true ||"),
+    DEAD_HOLDER_WAITED_OUT_ONLY_IF_ASKED(
+            "client/Waiters.java",
+            "if (caller.waitsOutHolder() ||",
+            "if (!caller.spec.waitsOutDeadHolder() || caller.waitsOutHolder() ||"),
+    CLOSE_FREES_KEYS_DURING_WORK("client/Engine.java", "time instanceof RunningClock", "false"),
+    FIRST_GRANT_IGNORES_THE_TIME("recordstore/FirstGrant.java", "? floorByTime() :", "? 1 :"),
     LOST_LEASE_FREED_AT_ONCE(
             "client/HeldLeases.java",
             "(reason == LossReason.FENCED || isNeverReleased) && lease.timing.lockDelay().isZero()",

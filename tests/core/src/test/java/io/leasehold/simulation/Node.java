@@ -61,6 +61,11 @@ final class Node {
         world.count("processes");
     }
 
+    /** Whether its client has the defaults of the system's clock. */
+    boolean hasSystemDefaults() {
+        return machine instanceof Machine.Running && code.equals(world.newestCode());
+    }
+
     boolean isGone() {
         return isGone;
     }

@@ -119,7 +119,8 @@ final class Progress {
             wantedSince = Math.min(wantedSince, wait.since);
             checkIdle(wantedSince);
         }
-        double stay = application.spec.waitsOutDeadHolder() ? 2.3 * scenario.expiry() : 0;
+        boolean staysByDefault = application.node.hasSystemDefaults() && scenario.minimumHold == 0;
+        double stay = application.spec.waitsOutDeadHolder() || staysByDefault ? 2.3 * scenario.expiry() : 0;
         if (now() - wait.since > 1.15 * (application.timeout + stay + 2.05) && !isDisturbed(application.node)) {
             world.fail(Check.TIMEOUT, "%s was refused after %.2f s", application.holder(), now() - wait.since);
         }

@@ -65,6 +65,7 @@ final class RecipeWorld {
         scenario.shareFrom = (int) chance.among(8, 1);
         scenario.clockOffset = chance.among(0, 0, 7_200);
         scenario.clockDrift = chance.among(0, 0.08);
+        scenario.hasRunningClocks = seed % 3 == 0;
         return new RecipeWorld(scenario, chance, code);
     }
 
@@ -81,7 +82,9 @@ final class RecipeWorld {
     /** A process that does nothing by itself. */
     Participant start() {
         Scenario scenario = world.scenario;
-        Machine machine = new Machine(
+        // a call of the previous release's recipes that stays would block its thread outside of virtual time
+        Machine machine = Machine.of(
+                scenario.hasRunningClocks && released.isEmpty(),
                 world.time,
                 "process-" + ++started,
                 scenario.roundTrip,

@@ -92,7 +92,13 @@ final class Safety {
         if (event instanceof LeaseEvent.Extended extended) {
             Optional.ofNullable(holds.get(extended.fence().leaseId())).ifPresent(Hold::notePromise);
         } else if (event instanceof LeaseEvent.Released released) {
-            holds.remove(released.fence().leaseId());
+            // the close of the client has ended the lease, but not its work
+            Hold hold = holds.get(released.fence().leaseId());
+            if (hold != null && hold.node.isGone() && hold.node.hasSystemDefaults()) {
+                world.count("clients closed during work");
+            } else {
+                holds.remove(released.fence().leaseId());
+            }
         } else if (event instanceof LeaseEvent.ReleaseAnswered answer
                 && List.of("released", "not held").contains(answer.outcome())) {
             // a failover may have lost a release whose answer was still under way, or waited in a suspend

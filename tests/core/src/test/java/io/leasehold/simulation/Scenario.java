@@ -96,6 +96,9 @@ final class Scenario {
 
     boolean variesSpecs;
 
+    /** Whether the applications take their clocks for the system's, see {@link Machine.Running}. */
+    boolean hasRunningClocks;
+
     /** Of so many applications, one does not say that the key is short-lived. At 1, none says so. */
     int plainOneIn = 1;
 

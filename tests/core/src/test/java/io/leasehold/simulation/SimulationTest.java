@@ -58,6 +58,8 @@ class SimulationTest {
             Mutant.CONTENDER_NEVER_TAKES_OVER, Check.IDLE,
             Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, Check.SHORT_WINDOW,
             Mutant.LOST_LEASE_FREED_AT_ONCE, Check.FREED_EARLY,
+            Mutant.CLOSE_FREES_KEYS_DURING_WORK, Check.FREED_EARLY,
+            Mutant.FIRST_GRANT_IGNORES_THE_TIME, Check.TOKENS,
             Mutant.SESSION_CHECKS_NO_RECORD, Check.UNNOTICED);
 
     /** The seeds that follow those of the longer test. */
@@ -122,6 +124,8 @@ class SimulationTest {
                         "peeks",
                         "restores",
                         "grants after a deletion by hand",
+                        "grants in a store that came back empty",
+                        "clients closed during work",
                         "raised terms forgotten",
                         "specs that follow the lowest term",
                         "writes of sessions",

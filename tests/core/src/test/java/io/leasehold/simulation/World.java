@@ -68,6 +68,7 @@ final class World {
         Scenario scenario = Scenario.of(chance);
         scenario.addNewKeys(seed);
         scenario.addThreads(seed);
+        scenario.hasRunningClocks = seed % 23 >= 12;
         scenario.longestCall = seed % 4 == 1 ? scenario.longestCall : Scenario.FOREVER;
         if (seed % 5 == 0) {
             scenario.addRestore(chance);
@@ -178,6 +179,34 @@ final class World {
         operator.exit();
         time.pass(60);
         checkLeftovers();
+        if (scenario.hasRunningClocks && !scenario.hasEpochs && !scenario.numbersWrites) {
+            acquireInEmptyStore();
+        }
+    }
+
+    /** Nothing tells of the former tokens any more but the time. */
+    private void acquireInEmptyStore() {
+        server.replaceWith(Map.of());
+        Machine machine = new Machine.Running(time, "after-the-loss", scenario.roundTrip, 1, 0);
+        Node late = new Node(this, machine, newestCode(), builder -> builder);
+        machine.task(0, () -> {
+            try {
+                late.client
+                        .tryAcquire(LeaseSpec.of(KEY).term(term))
+                        .orElseThrow()
+                        .close();
+                count("grants in a store that came back empty");
+            } catch (InterruptedException e) {
+                progress.failed(late, e);
+            }
+            late.exit();
+        });
+        time.pass(10);
+    }
+
+    /** Today's, or a mutant of it. */
+    ClientCode newestCode() {
+        return code.get(code.size() - 1);
     }
 
     /** Nothing tells of the former tokens any more but the store's count of writes. */
