@@ -8,14 +8,13 @@ import io.leasehold.manifest.Header.Commit;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.ConcurrentModificationException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the root of a database together with the highest fence, so that only the newest holder of a lease can change
@@ -51,7 +50,6 @@ public final class FencedManifest implements AutoCloseable {
     /** The most content that a commit takes: 1 MiB. */
     public static final int MAX_CONTENT_BYTES = 1 << 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(FencedManifest.class);
     private static final Duration DEFAULT_REQUEST_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LONGEST_REQUEST_TIMEOUT = Duration.ofDays(1);
     private static final byte[] NO_CONTENT = {};
@@ -212,8 +210,7 @@ public final class FencedManifest implements AutoCloseable {
      * pause could keep its successor from entering.
      *
      * <p>It stays usable after each exception but {@link StaleTokenException}. If the same lease enters again, the
-     * earlier writer's writes throw {@link IllegalStateException}. Thread-safe. Change the content with {@link #update}: two threads
-     * that call {@link #content} and then {@link #commit} undo each other's changes, and the writer warns of that once.
+     * earlier writer's writes throw {@link IllegalStateException}. Thread-safe. Several threads change the content with {@link #update}.
      */
     public static final class Writer {
 
@@ -222,9 +219,8 @@ public final class FencedManifest implements AutoCloseable {
         private final UUID id;
         private final GroupCommit updates = new GroupCommit(this);
         private State known;
-        private boolean hasWarnedOfLostCommit;
 
-        /** The revision that {@link #content} gave to a thread, until that thread commits or updates. */
+        /** The revision that {@link #content} gave to a thread, until that thread has committed or updated. */
         private final ThreadLocal<@Nullable Long> revisionRead = new ThreadLocal<>();
 
         /** The thread that runs a change. It acts for the caller that has locked this writer for the batch, and that waits for it. */
@@ -327,6 +323,8 @@ public final class FencedManifest implements AutoCloseable {
          *     That says nothing about an earlier one whose outcome was unknown
          * @throws io.leasehold.LeaseOutcomeUnknownException if an answer was lost and the outcome could not be learned.
          *     Keep the objects that the content names, and ask {@link #content} before you decide what to commit next
+         * @throws ConcurrentModificationException if this thread has called {@link #content} since its last commit or update, and another thread has
+         *     committed after that. This commit would undo the other one, and was not sent. Use {@link #update}, or start again from {@link #content}
          * @throws IllegalArgumentException if the content is longer than {@link FencedManifest#MAX_CONTENT_BYTES};
          *     nothing was sent
          * @throws InterruptedException the commit may have been applied
@@ -336,27 +334,24 @@ public final class FencedManifest implements AutoCloseable {
                 throw new IllegalStateException("a change cannot commit; it returns the next content");
             }
             byte[] copy = checkedCopy(content);
-            Long read = revisionRead.get();
-            revisionRead.remove();
             synchronized (this) {
                 settle();
-                if (read != null && read != known.header().revision()) {
-                    warnOfLostCommit(read);
+                Long read = revisionRead.get();
+                if (read != null) {
+                    requireNoCommitAfter(read);
+                    // if the write fails, a repetition may replace this commit, but no later one
+                    revisionRead.set(known.header().committed().revision());
                 }
                 replace(copy);
             }
+            revisionRead.remove();
         }
 
-        private void warnOfLostCommit(long read) {
-            if (!hasWarnedOfLostCommit) {
-                hasWarnedOfLostCommit = true;
-                LOG.warn(
-                        "a commit to manifest {} replaces revision {}, which another thread has committed after this one read revision {} with"
-                                + " content(). What that thread has changed is lost, unless you have merged it yourself. Use update(change) in"
-                                + " place of content() and commit. This writer warns only once",
-                        requests.location(),
-                        known.header().revision(),
-                        read);
+        private void requireNoCommitAfter(long revision) {
+            if (known.header().revision() > revision) {
+                throw new ConcurrentModificationException("another thread has committed to manifest "
+                        + requests.location() + " since this one has called content(), and this commit would undo"
+                        + " that; nothing was written. Use update(change), or start again from content()");
             }
         }
 

@@ -10,14 +10,12 @@ import io.leasehold.LeaseId;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.StaleTokenException;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -204,32 +202,53 @@ class ManifestUpdateTest {
         assertThat(manifest.read().content()).hasSizeBetween(applied, 3);
     }
 
-    private static List<String> logged(Callable<?> work) throws Exception {
-        PrintStream before = System.err;
-        ByteArrayOutputStream captured = new ByteArrayOutputStream();
-        System.setErr(new PrintStream(captured, true, StandardCharsets.UTF_8));
-        try {
-            work.call();
-        } finally {
-            System.setErr(before);
+    @Test
+    void aCommitThatWouldUndoThatOfAnotherThreadIsRefusedUntilItsThreadReadsAgain() throws Exception {
+        FencedManifest.Writer writer = enter(1);
+        byte[] outdated = longer(writer.content());
+        threads.submit(() -> commitLonger(writer)).get();
+        int writes = store.writes.get();
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(() -> writer.commit(outdated))
+                    .isInstanceOf(ConcurrentModificationException.class)
+                    .hasMessageContainingAll("manifest test", "update(change)");
         }
-        return captured.toString(StandardCharsets.UTF_8).lines().toList();
+        assertThat(store.writes).hasValue(writes);
+        writer.commit(longer(writer.content()));
+        assertThat(manifest.read().content()).hasSize(2);
     }
 
     @Test
-    void aCommitThatUndoesThatOfAnotherThreadIsReportedOnce() throws Exception {
+    void aFailedCommitMayBeRepeated() throws Exception {
         FencedManifest.Writer writer = enter(1);
-        assertThat(logged(() -> {
-                    for (int i = 0; i < 3; i++) {
-                        byte[] read = writer.content();
-                        threads.submit(() -> commitLonger(writer)).get();
-                        writer.commit(longer(read));
-                    }
-                    return null;
-                }))
-                .singleElement()
-                .asString()
-                .contains("WARN", "manifest test", "update(change)");
+        writer.commit(commitWithoutAnswer(writer));
+        assertThat(manifest.read().content()).hasSize(1);
+    }
+
+    @Test
+    void theRepetitionOfAFailedCommitUndoesNothing() throws Exception {
+        FencedManifest.Writer writer = enter(1);
+        byte[] outdated = commitWithoutAnswer(writer);
+        threads.submit(() -> commitLonger(writer)).get();
+        assertThatThrownBy(() -> writer.commit(outdated)).isInstanceOf(ConcurrentModificationException.class);
+        assertThat(manifest.read().content()).hasSize(2);
+    }
+
+    private byte[] commitWithoutAnswer(FencedManifest.Writer writer) throws InterruptedException {
+        byte[] next = longer(writer.content());
+        store.isAnswered = CompletableFuture.completedFuture(false);
+        assertThatThrownBy(() -> writer.commit(next)).isInstanceOf(LeaseOutcomeUnknownException.class);
+        store.isAnswered = CompletableFuture.completedFuture(true);
+        return next;
+    }
+
+    @Test
+    void threadsThatKeepTheContentThemselvesMayTakeTurns() throws Exception {
+        FencedManifest.Writer writer = enter(1);
+        writer.commit(longer(writer.content()));
+        threads.submit(() -> commitLonger(writer)).get();
+        writer.commit(new byte[3]);
+        assertThat(manifest.read().content()).hasSize(3);
     }
 
     private static Object commitLonger(FencedManifest.Writer writer) throws InterruptedException {
@@ -240,19 +259,18 @@ class ManifestUpdateTest {
     }
 
     @Test
-    void commitsThatLoseNothingAreNotReported() throws Exception {
+    void commitsThatLoseNothingAreNotRefused() throws Exception {
         FencedManifest.Writer writer = enter(1);
         Callable<Object> commit = () -> commitLonger(writer);
         Callable<Object> update = () -> writer.update(ManifestUpdateTest::longer);
-        assertThat(logged(() -> {
-                    byte[] recovered = writer.content();
-                    writer.update(ManifestUpdateTest::longer);
-                    writer.commit(recovered);
-                    return threads.invokeAll(Stream.of(commit, update)
-                            .flatMap(call -> Collections.nCopies(200, call).stream())
-                            .toList());
-                }))
-                .isEmpty();
+        byte[] recovered = writer.content();
+        writer.update(ManifestUpdateTest::longer);
+        writer.commit(recovered);
+        for (Future<Object> call : threads.invokeAll(Stream.of(commit, update)
+                .flatMap(call -> Collections.nCopies(200, call).stream())
+                .toList())) {
+            call.get();
+        }
         assertThat(manifest.read().content()).hasSize(400);
     }
 
