@@ -15,8 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The operator's side of a move to another store while the applications run. {@code leasehold move} calls it.
@@ -32,10 +30,6 @@ import org.slf4j.LoggerFactory;
  * records of the old store, and blocks meanwhile. After an exception, call the same method again. Not thread-safe.
  */
 public final class StoreMove {
-
-    private static final Logger LOG = LoggerFactory.getLogger(StoreMove.class);
-
-    private static final String GUESS = "warning: nothing confirms that this is the old store of the move: ";
 
     /** Clients that move read the step at least every two seconds. */
     private static final Duration UNTIL_ALL_KNOW = Duration.ofSeconds(3);
@@ -101,13 +95,7 @@ public final class StoreMove {
 
     /** Names the stores by a client of each, which the caller closes. Neither client may be one that moves. Sends nothing. */
     public static StoreMove between(LeaseClient oldStore, LeaseClient newStore) {
-        return new StoreMove(new MoveParty(oldStore), new MoveParty(newStore), false, StoreMove::logIfGuess);
-    }
-
-    private static void logIfGuess(String line) {
-        if (line.startsWith(GUESS)) {
-            LOG.warn("{}", line);
-        }
+        return new StoreMove(new MoveParty(oldStore), new MoveParty(newStore), false, line -> {});
     }
 
     /** {@return a copy that also does what looks like a slip, as {@code --force} does} Each method says what that is. */
@@ -351,13 +339,12 @@ public final class StoreMove {
      * new store decide alone. Open the old store's client with {@link LeaseClient.Builder#connectInBackground()}.
      *
      * <p>A store that does not answer cannot be closed. So first make sure that no application can reach it any more. If it does come back,
-     * a second call closes it. If the addresses leave it open that the move comes from this old store, a warning names both. It goes to the listener of
-     * {@link #onProgress}, or else to the log.
+     * a second call closes it.
      *
      * @param longestTtl of all leases in the old store, including their lock delay. A longer ttl in the new store counts too
      * @return how the move stands afterwards
      * @throws IllegalArgumentException if no move to the new store has begun, or if the old store still answers with a move. Unless {@link #forced}, also
-     *     if the move has begun with another URI of the old store
+     *     if the move has begun with another URI of the old store, or if a client of that store was opened without a URI, then or now
      */
     public Status switchWithoutOldStore(Duration longestTtl) throws InterruptedException {
         if (longestTtl.isNegative() || longestTtl.isZero()) {
@@ -369,14 +356,14 @@ public final class StoreMove {
                 .filter(found -> found.isTarget() && found.step() != Step.ABORTED)
                 .orElseThrow(() -> new IllegalArgumentException("no move to the new store has begun"));
         String address = StoreAddress.of(old.client());
-        if (!isForced && StoreAddress.differ(address, move.source())) {
-            throw new IllegalArgumentException("the old store has another URI than at --begin: "
-                    + StoreAddress.both(address, move.source()) + ". Correct it, or add --force");
+        if (!isForced && !StoreAddress.match(address, move.source())) {
+            throw new IllegalArgumentException("the move may have begun with another URI of the old store: "
+                    + StoreAddress.both(address, move.source())
+                    + ". Correct the URI. If both are the same store, add --force");
         } else if (!move.needsOldStore()) {
             return closeIfBack(move, ofNew);
         }
         boolean unused = answersWithoutMove();
-        warnIfGuessed(move);
         Duration ttl = next.find(record -> record.namesLease() && !LeaseRules.isMinimumHold(record)).stream()
                 .map(LeaseRecord::ttl)
                 .reduce(longestTtl, Durations::max);
@@ -400,20 +387,8 @@ public final class StoreMove {
             return new Status(Phase.NEW_STORE, List.of());
         } else if (ofOld.get().move().isPresent()) {
             return switchOver();
-        } else if (!isForced && !StoreAddress.match(StoreAddress.of(old.client()), move.source())) {
-            throw new IllegalArgumentException(
-                    "the move is finished, and does not tell whether it came from this old store. To close that store, add --force");
         }
-        warnIfGuessed(move);
         return closeEmptied(move, ofNew);
-    }
-
-    private void warnIfGuessed(MoveRecord move) {
-        String address = StoreAddress.of(old.client());
-        if (StoreAddress.isGuess(address, move.source())) {
-            progress.accept(GUESS + StoreAddress.both(address, move.source())
-                    + ". If these are two stores, the first one stays open, and a key can have two holders");
-        }
     }
 
     private Status closeEmptied(MoveRecord move, MoveParty.State ofNew) throws InterruptedException {

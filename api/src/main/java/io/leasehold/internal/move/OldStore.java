@@ -4,24 +4,16 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The store that a client moves from. It says whether a move really comes from there. After the switch, it may be gone. Thread-safe. */
 final class OldStore {
-
-    /** The command shows this logger, and no other. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.move");
 
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(5);
 
     final String address;
     private final Supplier<Store> opener;
-    private final Set<String> guessedMoves = ConcurrentHashMap.newKeySet();
     private volatile Optional<Store> store = Optional.empty();
     private volatile boolean isClosed;
     private volatile boolean isSilent;
@@ -77,24 +69,10 @@ final class OldStore {
     boolean isSourceOf(MoveRecord target) throws InterruptedException {
         Optional<MoveRecord> own = move();
         if (own.isEmpty()) { // the closed store may have been wiped
-            boolean isWiped =
-                    !target.needsOldStore() && StoreAddress.match(address, target.source()) && isUnused(target);
-            if (isWiped) {
-                warnIfGuessed(target);
-            }
-            return isWiped;
+            return !target.needsOldStore() && StoreAddress.match(address, target.source()) && isUnused(target);
         }
         return own.get().leadsTo(target)
                 || own.get().before().filter(last -> last.leadsTo(target)).isPresent();
-    }
-
-    /** The client follows a move that no record of this store has confirmed. Warns once for each move. */
-    void warnIfGuessed(MoveRecord target) {
-        if (StoreAddress.isGuess(address, target.source()) && guessedMoves.add(target.id())) {
-            LOG.warn(
-                    "the old store does not confirm the move, so this client guesses that the move is its own: {}. If these are two stores, a key can have two holders: stop this instance. Otherwise deploy with the new store alone",
-                    StoreAddress.both(address, target.source()));
-        }
     }
 
     /** A late write of a client with both stores is no use. */

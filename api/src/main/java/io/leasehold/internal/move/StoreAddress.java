@@ -14,7 +14,7 @@ import java.util.UUID;
  * Says where a store is, without credentials and tuning. It tells a move's old store from another one when neither answers. One store may have several
  * addresses, so an answer of the store always counts more.
  *
- * <p>An address is a hash, a space, and a name for people. Only the hash decides. The record of a move may lack the name.
+ * <p>An address is a hash, a space, and a name for people. The record of a move may lack the name.
  */
 public final class StoreAddress {
 
@@ -65,20 +65,16 @@ public final class StoreAddress {
         return client instanceof Known known ? known.storeAddress() : "";
     }
 
-    /** {@return whether both are known, and equal} */
-    public static boolean match(String one, String other) {
-        return !one.isEmpty() && hashOf(one).equals(hashOf(other));
+    /** {@return whether both are known, and equal} The names count too, unless the move's record has none. */
+    public static boolean match(String own, String ofMove) {
+        return !own.isEmpty()
+                && hashOf(own).equals(hashOf(ofMove))
+                && (nameOf(ofMove).isEmpty() || nameOf(ofMove).equals(nameOf(own)));
     }
 
-    /** {@return whether both are known, and not equal} */
+    /** {@return whether both are known, and have different hashes} */
     public static boolean differ(String one, String other) {
-        return !one.isEmpty() && !other.isEmpty() && !match(one, other);
-    }
-
-    /** {@return whether the addresses leave it open that a move comes from this client's old store} */
-    public static boolean isGuess(String own, String ofMove) {
-        return !match(own, ofMove)
-                || (!nameOf(ofMove).isEmpty() && !nameOf(ofMove).equals(nameOf(own)));
+        return !one.isEmpty() && !other.isEmpty() && !hashOf(one).equals(hashOf(other));
     }
 
     /** {@return a part of a message that names both addresses} */

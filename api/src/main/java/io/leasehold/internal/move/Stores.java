@@ -24,9 +24,6 @@ final class Stores {
     final OldStore source;
     private final Runnable onChange;
 
-    /** Until then, an old store that does not answer may only be connecting. */
-    private final long connectedByNanos;
-
     private volatile Optional<MoveRecord> known = Optional.empty();
     private volatile String confirmedMove = "";
     private volatile String refusedMove = "";
@@ -40,7 +37,6 @@ final class Stores {
     Stores(OldStore source, Store next, Duration timeToConnect, Runnable onChange) {
         this.source = source;
         this.next = next;
-        this.connectedByNanos = next.client().clock().nanoTime() + timeToConnect.toNanos();
         this.onChange = onChange;
     }
 
@@ -121,8 +117,7 @@ final class Stores {
             if (move.needsOldStore()) {
                 throw e;
             }
-            requireProbableSource(move, e);
-            source.warnIfGuessed(move);
+            requireSameAddress(move, e);
             return true;
         } catch (IllegalStateException e) {
             if (move.id().equals(confirmedMove)) {
@@ -133,17 +128,14 @@ final class Stores {
     }
 
     /** The operator may shut the old store down after the switch. Its address then stands in for its answer. */
-    private void requireProbableSource(MoveRecord move, LeaseUnavailableException outage) {
-        if (move.id().equals(refusedMove) || StoreAddress.differ(source.address, move.source())) {
+    private void requireSameAddress(MoveRecord move, LeaseUnavailableException outage) {
+        if (move.id().equals(refusedMove) || !StoreAddress.match(source.address, move.source())) {
             throw new LeaseUnavailableException(
                     "the move to " + next.name()
-                            + " seems to come from another store: " + StoreAddress.both(source.address, move.source())
+                            + " may come from another store: " + StoreAddress.both(source.address, move.source())
                             + ". If it is this application's move,"
                             + " use the new store alone. Otherwise the old store has to answer: " + outage.getMessage(),
                     outage);
-        } else if (!StoreAddress.match(source.address, move.source())
-                && next.client().clock().nanoTime() - connectedByNanos < 0) {
-            throw outage;
         }
     }
 

@@ -58,7 +58,7 @@ public final class MoveCommand extends ProviderCommand {
 
     @Option(names = "--force", description = """
             Do what looks like a slip: begin although the new store was used recently or another move is under way, abort in one store alone, \
-            or finish without an old store whose URI has changed.""")
+            or finish without an old store whose URI has changed or is unknown.""")
     private boolean isForced;
 
     @Override

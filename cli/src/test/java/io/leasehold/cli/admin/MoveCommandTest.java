@@ -82,19 +82,21 @@ class MoveCommandTest {
 
     @Test
     @Tag("integration")
-    void theCommandsWarnWhereTheyGuessTheOldStore() throws Exception {
+    void aSwitchWithoutAnOldStoreOfUnknownAddressNeedsForce() throws Exception {
         try (LeaseClient old = withoutUri();
                 LeaseClient next = LeaseClient.open(store("new"))) {
             StoreMove.between(old, next).begin();
         }
-        Invocation switched = move("--switch", "--without-old-store", "1s");
-        assertThat(switched.err()).containsOnlyOnce("a store of unknown address, and the old store here is file:");
-        assertThat(switched.out()).contains("phase: new-store");
+        Invocation refused = move("--switch", "--without-old-store", "1s");
+        assertThat(refused.exitCode()).isEqualTo(64);
+        assertThat(refused.err()).contains("a store of unknown address, and the old store here is file:", "--force");
+        assertThat(move("--switch", "--without-old-store", "1s", "--force").out())
+                .contains("phase: new-store");
     }
 
     @Test
     @Tag("integration")
-    void aJobShowsTheGuessAlthoughTheCommandHasNoLog() throws Exception {
+    void noJobRunsWhileNothingShowsThatTheMoveIsItsOwn() throws Exception {
         try (LeaseClient old = withoutUri();
                 LeaseClient next = LeaseClient.open(store("new"))) {
             StoreMove.between(old, next).begin();
@@ -104,7 +106,7 @@ class MoveCommandTest {
         Map<String, String> stores = Map.of("LEASEHOLD_PROVIDER", store("old"), "LEASEHOLD_MOVING_TO", store("new"));
         try (RunningCommand job =
                 RunningCommand.start(directory, Path.of("/dev/null"), stores, "exec", "orders", "--", "true")) {
-            assertThat(job.exitCode()).as(job.err()).isZero();
+            assertThat(job.exitCode()).as(job.err()).isEqualTo(69);
             assertThat(job.err()).containsOnlyOnce("a store of unknown address, and the old store here is file:");
         }
     }

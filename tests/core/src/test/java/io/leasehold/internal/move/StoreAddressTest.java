@@ -35,7 +35,6 @@ class StoreAddressTest {
                 .containsEntry("source", hash)
                 .containsEntry("address", "dynamodb:leases (namespace shop) (region eu-west-1)");
         assertThat(StoreAddress.match(address, hash)).isTrue();
-        assertThat(StoreAddress.isGuess(address, hash)).isFalse();
     }
 
     @ParameterizedTest
