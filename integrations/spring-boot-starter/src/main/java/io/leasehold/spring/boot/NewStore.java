@@ -9,15 +9,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 
-/** Finds the store that the leases move to, and warns if its URI would mean another store once it is in {@code leasehold.uri}. */
+/** Finds the store that the leases move to, and refuses it if its URI would mean another store once it is in {@code leasehold.uri}. */
 record NewStore(LeaseholdProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
-
-    private static final Logger LOG = LoggerFactory.getLogger(LeaseholdAutoConfiguration.class);
 
     /** The settings that say where a store is. */
     static final List<String> PLACES = List.of(
@@ -57,12 +53,12 @@ record NewStore(LeaseholdProperties properties, Environment environment, Configu
     }
 
     /**
-     * Warns of each line of {@code leasehold.settings} that would change the new store if it stayed after the move. The instances of the last step cannot
+     * Refuses a line of {@code leasehold.settings} that would change the new store if it stayed after the move. The instances of the last step cannot
      * notice that, because the other store knows of no move.
      *
      * @param old empty if a bean opens the old store
      */
-    void warnOfLastStep(Optional<ProviderSettings> old, ProviderSettings next) {
+    void requireSafeLastStep(Optional<ProviderSettings> old, ProviderSettings next) {
         Map<String, String> inUri = properties.movingToDatabase()
                 ? Map.of()
                 : ProviderSettings.parse(Objects.requireNonNull(properties.movingTo()))
@@ -76,16 +72,12 @@ record NewStore(LeaseholdProperties properties, Environment environment, Configu
                     || ofNew.get().equals(ofOld)) {
                 continue;
             }
-            LeaseSetupException mistake = new LeaseSetupException(
+            throw new LeaseSetupException(
                     "the setting leasehold.settings." + name + " is " + shown(ofOld) + ", but the new store has "
                             + shown(ofNew.get())
                             + ". If that line stays after the move, instances hold their keys in different stores",
-                    "Remove the line when you deploy the new store alone. To be safe now, write the old value into leasehold.uri, or the new one into the URI of leasehold.moving-to.");
-            if (properties.movingToSettings().containsKey(name)) {
-                LOG.warn(mistake.getMessage()); // both values are meant, so leasehold.strict does not stop the start
-            } else {
-                new ProbableMistakes(environment).report(mistake);
-            }
+                    "Write the new store's " + name + " into the URI of leasehold.moving-to."
+                            + " Or remove the line, and write its value into the URI of leasehold.uri.");
         }
     }
 

@@ -167,7 +167,7 @@ record StoreChoice(LeaseholdProperties properties, Environment environment, Conf
         NewStore store = new NewStore(properties, environment, beans);
         Optional<ProviderSettings> settings = store.source()
                 .map(source -> complete(source, "moving-to-settings", properties.movingToSettings(), bundle));
-        settings.ifPresent(next -> store.warnOfLastStep(old, next));
+        settings.ifPresent(next -> store.requireSafeLastStep(old, next));
         if (properties.movingToDatabase()) {
             List<Object> layers =
                     new ApplicationDatabase(beans, environment).layers().toList();

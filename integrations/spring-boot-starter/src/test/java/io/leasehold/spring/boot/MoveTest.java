@@ -1,11 +1,13 @@
 package io.leasehold.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderSettings;
 import io.leasehold.move.StoreMove;
+import io.leasehold.spring.LeaseSetupException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,23 +59,23 @@ class MoveTest {
     }
 
     @Test
-    void aSettingThatWouldChangeTheNewStoreInTheLastStepGetsOneWarning(CapturedOutput log) throws InterruptedException {
-        ApplicationContextRunner moving = moving("unstated", "shop", "leasehold", "");
-        moving.run(
-                context -> context.getBean(LeaseClient.class).acquire("orders").close());
-        assertThat(log.getAll())
-                .containsOnlyOnce("leasehold.settings.table is 'shop', but the new store has 'leasehold'");
-        moving.withPropertyValues("leasehold.strict=true")
-                .run(context -> assertThat(context).getFailure().hasMessageContainingAll("'shop'", "'leasehold'"));
+    void aSettingThatWouldChangeTheNewStoreInTheLastStepStopsTheStart() throws InterruptedException {
+        moving("unstated", "shop", "leasehold", "")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll(
+                                "leasehold.settings.table is 'shop', but the new store has 'leasehold'",
+                                "leasehold.moving-to",
+                                "leasehold.uri"));
     }
 
     @Test
-    void theNewStoresOwnSettingDoesNotHideTheWarning(CapturedOutput log) throws InterruptedException {
+    void theNewStoresOwnSettingDoesNotHideTheMistake() throws InterruptedException {
         moving("stated", "shop", "moved", "")
-                .withPropertyValues("leasehold.moving-to-settings.table=moved", "leasehold.strict=true")
-                .run(context ->
-                        context.getBean(LeaseClient.class).acquire("orders").close());
-        assertThat(log.getAll()).containsOnlyOnce("leasehold.settings.table is 'shop', but the new store has 'moved'");
+                .withPropertyValues("leasehold.moving-to-settings.table=moved")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("leasehold.settings.table is 'shop', but the new store has 'moved'"));
     }
 
     @Test
@@ -122,24 +124,26 @@ class MoveTest {
             azure-blob://old/c     | connection-string-file | azure-blob://new/c      | its default
             redis://old            | client-name   | redis://new                      |
             """)
-    void eachSettingThatChoosesTheStoreCounts(
-            String old, String name, String next, @Nullable String ofNew, CapturedOutput log) {
-        warnOfLastStep(old, name, "shop", next);
+    void eachSettingThatChoosesTheStoreCounts(String old, String name, String next, @Nullable String ofNew) {
         if (ofNew == null) {
-            assertThat(log.getAll()).doesNotContain("leasehold.settings");
+            check(old, name, "shop", next);
         } else {
-            assertThat(log.getAll()).contains("leasehold.settings." + name + " is 'shop'", ofNew);
+            assertThatThrownBy(() -> check(old, name, "shop", next))
+                    .isInstanceOf(LeaseSetupException.class)
+                    .hasMessageContainingAll("leasehold.settings." + name + " is 'shop'", ofNew);
         }
     }
 
     @Test
-    void aWarningShowsNoSecret(CapturedOutput log) {
-        warnOfLastStep("azure-blob://old/c", "endpoint", "https://ann:hunter2@old/?code=hunter2", "azure-blob://new/c");
-        assertThat(log.getAll()).contains("leasehold.settings.endpoint", "@old").doesNotContain("hunter2");
+    void aRefusalShowsNoSecret() {
+        String endpoint = "https://ann:hunter2@old/?code=hunter2";
+        assertThatThrownBy(() -> check("azure-blob://old/c", "endpoint", endpoint, "azure-blob://new/c"))
+                .hasMessageContainingAll("leasehold.settings.endpoint", "@old")
+                .hasMessageNotContaining("hunter2");
     }
 
     /** Connects to nothing. */
-    private static void warnOfLastStep(String old, String name, String value, String next) {
+    private static void check(String old, String name, String value, String next) {
         StandardEnvironment environment = new StandardEnvironment();
         Binder binder = new Binder(new MapConfigurationPropertySource(
                 Map.of("leasehold.uri", old, "leasehold.settings[" + name + "]", value, "leasehold.moving-to", next)));
@@ -147,7 +151,7 @@ class MoveTest {
                         binder.bindOrCreate("leasehold", LeaseholdProperties.class),
                         environment,
                         new DefaultListableBeanFactory())
-                .warnOfLastStep(Optional.of(ProviderSettings.parse(old)), ProviderSettings.parse(next));
+                .requireSafeLastStep(Optional.of(ProviderSettings.parse(old)), ProviderSettings.parse(next));
     }
 
     private static String database(String name) {
