@@ -9,6 +9,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.spi.CleanupProgress;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +25,9 @@ final class CleanupSchedule {
     private static final int PASSES = 3;
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration DAY = Duration.ofDays(1);
+
+    /** Shortens a pause to five to ten minutes, for the one check that follows the client's first release. */
+    private static final int EARLY_DIVISOR = 12;
 
     private final ProviderConnection provider;
     private final ClientThreads threads;
@@ -50,24 +54,29 @@ final class CleanupSchedule {
         ProviderTraits traits = provider.traits();
         if (traits.capabilities().contains(Capability.FORGETS_KEYS)
                 || traits.withdrawn().containsKey(Capability.FORGETS_KEYS)) { // perhaps not connected yet
-            cleanLater();
+            Duration pause = nextPause();
+            cleanAfter(pause);
+            // checks once earlier, since a process may not live for an hour. 'exec' has ended by then
+            CompletableFuture<Void> unused = provider.firstRelease.thenRun(
+                    () -> threads.requestAfter(pause.dividedBy(EARLY_DIVISOR), () -> clean(1, () -> {})));
         }
     }
 
-    /**
-     * Looks after an hour, or two, whether another client has deleted old keys within the last day. So short-lived clients never do it, one of many
-     * does, and clients that start together do not look together.
-     */
-    private void cleanLater() {
-        Duration pause = HOUR.plusSeconds((long) (HOUR.toSeconds() * random.nextDouble()));
-        threads.requestAfter(pause, () -> clean(1));
+    /** One to two hours, so that clients that start together do not ask together. */
+    private Duration nextPause() {
+        return HOUR.plusSeconds((long) (HOUR.toSeconds() * random.nextDouble()));
+    }
+
+    /** Asks after each pause whether another client has deleted old keys within the last day. So one of many clients does it. */
+    private void cleanAfter(Duration pause) {
+        threads.requestAfter(pause, () -> clean(1, () -> cleanAfter(nextPause())));
     }
 
     /**
      * Where the store tells no ages, the first pass only begins to observe the leases and sessions of dead clients. The second deletes them, and the
      * third those leases whose session the second has deleted before it came to them.
      */
-    private void clean(int pass) {
+    private void clean(int pass, Runnable afterwards) {
         try {
             if (provider.traits().capabilities().contains(Capability.FORGETS_KEYS) && (pass > 1 || isDue())) {
                 Forgotten forgotten = provider.admin().orElseThrow().forget("", retention, DAY);
@@ -76,7 +85,7 @@ final class CleanupSchedule {
                 }
                 if (pass < PASSES && !forgotten.retryAfter().isZero()) {
                     Duration pause = Durations.min(HOUR, forgotten.retryAfter().plusSeconds(1));
-                    threads.requestAfter(pause, () -> clean(pass + 1));
+                    threads.requestAfter(pause, () -> clean(pass + 1, afterwards));
                     return;
                 }
                 cleanedNanos = clock.nanoTime();
@@ -88,7 +97,7 @@ final class CleanupSchedule {
         } catch (InterruptedException e) {
             return; // the client is closed
         }
-        cleanLater();
+        afterwards.run();
     }
 
     private boolean isDue() throws InterruptedException {

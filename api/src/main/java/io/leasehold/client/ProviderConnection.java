@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -62,6 +63,9 @@ final class ProviderConnection implements AutoCloseable {
     private static final Duration CONNECT_AGAIN = Duration.ofSeconds(1);
 
     private static final String READING = "reading who holds a key";
+
+    /** Completes when the client sends its first release. */
+    final CompletableFuture<Void> firstRelease = new CompletableFuture<>();
 
     private final Settings settings;
     private final ClientThreads threads;
@@ -298,6 +302,7 @@ final class ProviderConnection implements AutoCloseable {
 
     ReleaseResult release(ReleaseRequest request, Admission.Kind kind, Duration timeout) throws InterruptedException {
         try (Admission.Place place = admit(request.key(), kind, timeout, timeout)) {
+            firstRelease.complete(null);
             return send("release of '" + request.key() + "'", () -> {
                 WriteLeaseProvider opened = provider;
                 // before the connection no request was sent, so there is nothing to release

@@ -94,6 +94,31 @@ class RetentionTest {
     }
 
     @Test
+    void processesThatLiveForTenMinutesCleanUp() throws Exception {
+        for (int day = 1; day <= 32; day++) {
+            try (LeaseClient client = builder().open()) {
+                use(client, "order/" + day);
+                clock.advance(Duration.ofMinutes(10));
+            }
+            clock.advance(DAY);
+        }
+        assertThat(generation("order/1")).isZero();
+        assertThat(generation("order/3")).isPositive();
+    }
+
+    @Test
+    void aProcessThatEndsSoonAfterItsOnlyLeaseCleansNothingUp() throws Exception {
+        try (LeaseClient client = builder().open()) {
+            try (Lease lease = client.tryAcquire("backup").orElseThrow()) {
+                clock.advance(Duration.ofMinutes(55));
+                assertThat(lease.isHeld()).isTrue();
+            }
+            clock.advance(Duration.ofMinutes(4));
+        }
+        assertThat(generation(LeaseAdmin.CLEANUP)).isZero();
+    }
+
+    @Test
     void anOutageOnlyDelaysIt() throws Exception {
         LeaseClient client = open(builder().retention(Duration.ofHours(1)));
         use(client, "job/1");
