@@ -2,6 +2,7 @@ package io.leasehold.cli.admin;
 
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.cli.base.Console;
@@ -20,7 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Publishes a term for the keys of a file, and then for the whole store, in one run of {@code leasehold import}. */
+/** Publishes a term for the keys of a file, and then for the whole store, in one run of {@code leasehold import}. Restores the minimum holds. */
 final class Import {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -32,22 +33,29 @@ final class Import {
     private static final int REMEMBERED_DAMAGES = 10_000;
 
     private final Console console;
+    private final LeaseClient client;
     private final LeaseAdmin admin;
     private final long term;
     private final Set<String> damaged = new HashSet<>();
     private long imported;
 
-    Import(Console console, LeaseAdmin admin, long term) {
+    Import(Console console, LeaseClient client, long term) {
         this.console = console;
-        this.admin = admin;
+        this.client = client;
+        this.admin = client.admin();
         this.term = term;
     }
 
     /** Returns the lowest term of the store; empty if the provider has none. */
-    OptionalLong run(Iterator<String> keys) throws InterruptedException {
+    OptionalLong run(Iterator<String> keys, List<MinimumHold> holds) throws InterruptedException {
         try {
             publishAll(keys);
-            return isRefused() ? OptionalLong.empty() : raiseLowestTerm();
+            if (isRefused()) {
+                return OptionalLong.empty();
+            }
+            OptionalLong lowestTerm = raiseLowestTerm();
+            restoreAll(holds); // must come last: a store that a move has closed grants nothing before
+            return lowestTerm;
         } catch (LeaseException e) {
             if (imported > 0) {
                 console.tell(
@@ -118,6 +126,16 @@ final class Import {
             return OptionalLong.empty();
         } finally {
             console.progress("");
+        }
+    }
+
+    private void restoreAll(List<MinimumHold> holds) throws InterruptedException {
+        for (MinimumHold hold : holds) {
+            try {
+                hold.restore(client, TIMEOUT);
+            } catch (InvalidLeaseRecordException damage) {
+                name(damage);
+            }
         }
     }
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
                 which must be higher than every term that was ever used. It also holds for keys that are not in FILE. \
                 Holders that name no term use it by themselves. Holders that name a lower one are refused.
 
-                Stop the holders first: the import does not take over leases. It changes nothing if FILE is not complete, \
+                Stop the holders first: the import takes over minimum holds, but no leases. It changes nothing if FILE is not complete, \
                 or has a line of more than 64 KiB. You can repeat it.
 
                 If records of the store are damaged, the command names them, imports all other keys, and exits with 65.""",
@@ -54,8 +54,8 @@ public final class ImportCommand extends ProviderCommand {
             try (LeaseClient client = open()) {
                 warnOfGaps(content, newTerm);
                 TermLoss.warn(console, "the store", client);
-                Import run = new Import(console, client.admin(), newTerm);
-                report(run, run.run(content.keys()), newTerm);
+                Import run = new Import(console, client, newTerm);
+                report(run, run.run(content.keys(), content.holds()), newTerm);
                 return run.metDamage() ? ExitCode.INVALID_RECORD : ExitCode.OK;
             }
         }

@@ -1,6 +1,7 @@
 package io.leasehold.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseSpec;
 import io.leasehold.TextFile;
 import io.leasehold.cli.base.Console;
@@ -12,7 +13,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +33,8 @@ final class ImportFile implements Closeable {
     private final Path file;
     private final SortedLines keys = new SortedLines();
     private final SortedLines unreadable = new SortedLines();
+    private final List<MinimumHold> holds = new ArrayList<>();
+    private final Instant now = Instant.ofEpochMilli(LeaseClock.system().wallMillis());
     private long highestTerm;
     private boolean isChecked = true;
 
@@ -145,6 +152,11 @@ final class ImportFile implements Closeable {
             highestTerm = Math.max(highestTerm, term);
         }
         keys.add(key, minTerm + " " + key);
+        try {
+            MinimumHold.in(key, fields, now).ifPresent(holds::add);
+        } catch (DateTimeException e) {
+            throw foreign(place);
+        }
     }
 
     /** A key of the file, and the term that it needs even if that of the import is lower. */
@@ -183,6 +195,10 @@ final class ImportFile implements Closeable {
 
     Iterator<String> keys() {
         return keys.sorted();
+    }
+
+    List<MinimumHold> holds() {
+        return holds;
     }
 
     /** The keys whose records could not be read when the file was written. Their terms are not known. */

@@ -3,25 +3,34 @@ package io.leasehold.cli.admin;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.leasehold.FencingToken;
 import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin.RevokeOrder;
+import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.cli.Invocation;
+import io.leasehold.move.StoreMove;
 import io.leasehold.testing.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code export} and {@code import}, between directories. */
 class BackupTest {
@@ -91,6 +100,92 @@ class BackupTest {
 
     private String refusalOf(String... lines) throws IOException {
         return refusalOf((String.join("\n", lines) + "\n").getBytes(UTF_8));
+    }
+
+    /** Runs a job with a minimum hold of 23 hours, by a clock that is that far ahead. */
+    private void runDaily(String key, Duration ahead) throws InterruptedException {
+        ManualClock clock = new ManualClock();
+        clock.advance(Duration.between(
+                Instant.ofEpochMilli(clock.wallMillis()), Instant.now().plus(ahead)));
+        try (LeaseClient client =
+                LeaseClient.builder().uri(uri("old")).clock(clock).open()) {
+            LeaseSpec daily = LeaseSpec.of(key).minimumHold(Duration.ofHours(23));
+            client.acquire(daily.attributes(Map.of("firing", "3:00"))).close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theRestOfAMinimumHoldGoesOnInTheNewStore(boolean isExport) throws Exception {
+        runDaily("this morning", Duration.ofHours(-9));
+        runDaily("yesterday", Duration.ofHours(-24));
+        runDaily("wrong clock", Duration.ofDays(9));
+        runDaily("revoked", Duration.ZERO);
+        try (LeaseClient old = LeaseClient.open(uri("old"));
+                Lease running = old.acquire(LeaseSpec.of("running").ttl(Duration.ofHours(1)))) {
+            old.admin().revoke("revoked", new RevokeOrder("ann", "run again", Urgency.AFTER_TTL), PATIENCE);
+            if (isExport) {
+                export("old");
+            } else {
+                Files.writeString(
+                        fileOf("old"),
+                        Invocation.of("list", "--json", "--provider", uri("old"))
+                                .out());
+            }
+            assertThat(running.isHeld()).isTrue();
+        }
+
+        for (int i = 0; i < 2; i++) { // a repetition must not wait for the holds of the first import
+            Invocation restored = assertTimeout(Duration.ofSeconds(25), () -> restore(fileOf("old"), "new", 2));
+            assertThat(restored.exitCode()).as(restored.err()).isZero();
+        }
+
+        try (LeaseClient next = LeaseClient.open(uri("new"))) {
+            assertThat(next.tryAcquire("this morning")).isEmpty();
+            LeaseRecord hold = next.inspect("this morning").orElseThrow();
+            assertThat(hold.ttl()).isCloseTo(Duration.ofHours(14), PATIENCE);
+            assertThat(hold.attributes()).containsEntry("firing", "3:00");
+            assertThat(next.inspect("wrong clock").orElseThrow().ttl()).isCloseTo(Duration.ofHours(23), PATIENCE);
+            assertThat(next.inspectAll(List.of("yesterday", "revoked", "running"))
+                            .values())
+                    .hasSize(3)
+                    .allMatch(record -> record.generation() == 0);
+        }
+    }
+
+    @Test
+    void aDamagedRecordCostsNoOtherKeyItsHold() throws Exception {
+        runDaily("a", Duration.ZERO);
+        runDaily("b", Duration.ZERO);
+        export("old");
+        use("new", "a");
+        damage("new", "a");
+        assertThat(restore(fileOf("old"), "new", 2).exitCode()).isEqualTo(65);
+        try (LeaseClient next = LeaseClient.open(uri("new"))) {
+            assertThat(next.tryAcquire("b")).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("integration")
+    void anImportThatOpensAClosedStoreKeepsTheHolds() throws Exception {
+        runDaily("invoices", Duration.ZERO);
+        export("old");
+        try (LeaseClient closed = LeaseClient.open(uri("closed"));
+                LeaseClient other = LeaseClient.open(uri("other"))) {
+            StoreMove.between(closed, other).begin();
+            StoreMove.between(closed, other).switchOver();
+        }
+        assertThat(restore(fileOf("old"), "closed", 5_000).exitCode()).isZero();
+        try (LeaseClient opened = LeaseClient.open(uri("closed"))) {
+            assertThat(opened.tryAcquire("invoices")).isEmpty();
+        }
+    }
+
+    @Test
+    void aListedHoldWithoutAValidEndIsRefused() throws IOException {
+        assertThat(refusalOf("""
+                        {"key":"a","state":"held","term":1,"leaseId":"1","expiresAt":"noon","attributes":{"leasehold.minimumHold":""}}""")).contains("line 1", "was not written by");
     }
 
     @Test
