@@ -220,6 +220,9 @@ public final class FencedManifest implements AutoCloseable {
         private final GroupCommit updates = new GroupCommit(this);
         private State known;
 
+        /** The thread that has last tried to commit. It may repeat a commit that has failed, and yet was applied. */
+        private @Nullable Thread lastToWrite;
+
         /** The revision that {@link #content} gave to a thread, until that thread has committed or updated. */
         private final ThreadLocal<@Nullable Long> revisionRead = new ThreadLocal<>();
 
@@ -337,10 +340,8 @@ public final class FencedManifest implements AutoCloseable {
             synchronized (this) {
                 settle();
                 Long read = revisionRead.get();
-                if (read != null) {
+                if (read != null && !Thread.currentThread().equals(lastToWrite)) {
                     requireNoCommitAfter(read);
-                    // if the write fails, a repetition may replace this commit, but no later one
-                    revisionRead.set(known.header().committed().revision());
                 }
                 replace(copy);
             }
@@ -358,6 +359,7 @@ public final class FencedManifest implements AutoCloseable {
         /** For a caller that has locked this writer and settled it. */
         void replace(byte[] content) throws InterruptedException {
             isSettled = false;
+            lastToWrite = Thread.currentThread();
             known = writeCommit(known.header().committed(), content);
             isSettled = true;
         }

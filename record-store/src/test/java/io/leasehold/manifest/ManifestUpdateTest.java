@@ -41,6 +41,7 @@ class ManifestUpdateTest {
     private static final class Store implements ManifestStore {
         final ManifestStore memory = ManifestStore.inMemory();
         final AtomicBoolean interruptsOnce = new AtomicBoolean();
+        final AtomicBoolean dropsNextWrite = new AtomicBoolean();
         final AtomicInteger writes = new AtomicInteger();
         volatile CompletableFuture<Boolean> isAnswered = CompletableFuture.completedFuture(true);
 
@@ -56,6 +57,9 @@ class ManifestUpdateTest {
 
         @Override
         public Optional<String> replace(String expected, byte[] bytes, Duration timeout) throws Exception {
+            if (dropsNextWrite.getAndSet(false)) {
+                throw new InterruptedException();
+            }
             writes.incrementAndGet();
             return answer(memory.replace(expected, bytes, timeout));
         }
@@ -232,6 +236,16 @@ class ManifestUpdateTest {
         threads.submit(() -> commitLonger(writer)).get();
         assertThatThrownBy(() -> writer.commit(outdated)).isInstanceOf(ConcurrentModificationException.class);
         assertThat(manifest.read().content()).hasSize(2);
+    }
+
+    @Test
+    void theRepetitionOfACommitThatWasNeverAppliedUndoesNothing() throws Exception {
+        FencedManifest.Writer writer = enter(1);
+        byte[] outdated = longer(writer.content());
+        store.dropsNextWrite.set(true);
+        assertThatThrownBy(() -> writer.commit(outdated)).isInstanceOf(InterruptedException.class);
+        threads.submit(() -> commitLonger(writer)).get();
+        assertThatThrownBy(() -> writer.commit(outdated)).isInstanceOf(ConcurrentModificationException.class);
     }
 
     private byte[] commitWithoutAnswer(FencedManifest.Writer writer) throws InterruptedException {
