@@ -44,7 +44,6 @@ public final class MovingClient implements LeaseClient {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
     private static final Duration FOREVER = Duration.ofDays(36_500);
-    private static final Duration TIME_TO_CONNECT = Duration.ofSeconds(5);
     private static final Duration CONFIRM_AGAIN = Duration.ofSeconds(2);
     private static final Duration CONFIRM_AGAIN_AFTER_SWITCH = Duration.ofSeconds(30);
 
@@ -61,16 +60,14 @@ public final class MovingClient implements LeaseClient {
             String address,
             Store next,
             Supplier<HolderId> holder,
-            Optional<Executor> callbacks,
-            Duration timeToConnect) {
+            Optional<Executor> callbacks) {
         this.ownThreads = callbacks.isPresent()
                 ? Optional.empty()
                 : Optional.of(Executors.newCachedThreadPool(MovingClient::daemon));
         this.callbacks = callbacks.orElseGet(ownThreads::orElseThrow);
         this.holder = holder;
         this.leases = new MovingLeases(next.client(), this.callbacks);
-        this.stores = new Stores(
-                new OldStore(() -> openOld(old), address), next, timeToConnect, () -> leases.soon(this::followMove));
+        this.stores = new Stores(new OldStore(() -> openOld(old), address), next, () -> leases.soon(this::followMove));
         this.view = new MovingView(stores);
     }
 
@@ -95,8 +92,7 @@ public final class MovingClient implements LeaseClient {
             Optional<Executor> callbacks,
             List<LeaseListener> listeners,
             boolean waitsForStores) {
-        MovingClient client = new MovingClient(
-                old, address, next, holder, callbacks, waitsForStores ? Duration.ZERO : TIME_TO_CONNECT);
+        MovingClient client = new MovingClient(old, address, next, holder, callbacks);
         try {
             client.start(listeners, waitsForStores);
             return client;

@@ -5,7 +5,6 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -34,7 +33,7 @@ final class Stores {
      *
      * @param onChange must not block
      */
-    Stores(OldStore source, Store next, Duration timeToConnect, Runnable onChange) {
+    Stores(OldStore source, Store next, Runnable onChange) {
         this.source = source;
         this.next = next;
         this.onChange = onChange;
