@@ -56,7 +56,8 @@ final class ClosingLeases {
         for (HeldLease lease : ended) {
             if (lease.released.isDone()) {
                 continue;
-            } else if (!lease.isStarted) {
+            }
+            if (!lease.isStarted) {
                 releases.add(() -> releaser.giveBack(lease));
             } else if (hasLongHold(lease) || !mayBeAtWork(lease, hasStopped)) {
                 releases.add(() -> releaser.close(lease));
