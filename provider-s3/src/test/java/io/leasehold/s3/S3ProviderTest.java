@@ -76,9 +76,12 @@ class S3ProviderTest {
             s3.putObject(put -> put.bucket("test").key(object), RequestBody.fromString("""
                     {"acquired_at_ms":1700000000000,"database_key":"clusters/dev/data.rdb","expires_at_ms":1700000060000,\
                     "generation":42,"holder_id":"host-17","term":1}"""));
-            assertThat(leases.tryAcquire(database)).isEmpty();
             assertThat(leases.inspect(database).orElseThrow().holder()).contains(HolderId.of("host-17"));
-            try (Lease taken = leases.acquire(database, LONG)) {
+            long began = System.nanoTime();
+            try (Lease taken = leases.tryAcquire(database).orElseThrow()) {
+                assertThat(Duration.ofNanos(System.nanoTime() - began))
+                        .as("the time in which it watches the lease")
+                        .isGreaterThan(Duration.ofSeconds(1));
                 assertThat(taken.token()).isEqualTo(new FencingToken(1, 43));
             }
             assertThat(s3.getObjectAsBytes(get -> get.bucket("test").key(object))

@@ -165,8 +165,10 @@ class StoreMoveTest {
 
         assertThat(there.switchOver().phase()).isEqualTo(Phase.NEW_STORE);
         LeaseClient next = only(second);
+        LeaseClient startedLate = both(first, second);
         first.cut(FlakyProvider.Fault.REFUSE);
-        for (LeaseClient client : List.of(next, moving, next, both(first, second))) {
+        assertThatThrownBy(() -> both(first, second)).hasMessageContaining("use the new store alone");
+        for (LeaseClient client : List.of(next, moving, next, startedLate)) {
             write(client, orders, gate);
             write(client, raised, gate);
         }
