@@ -45,7 +45,7 @@ class Application
 
 open class Accounts(private val database: DatabaseClient) {
 
-    @Leased("account/#{#id}", waitFor = "30s", ifTaken = Leased.IfTaken.THROW)
+    @Leased("account/#{#id}", waitFor = "30s")
     @Transactional
     open suspend fun deposit(id: Int, amount: Int) {
         save(id, balance(id) + amount)

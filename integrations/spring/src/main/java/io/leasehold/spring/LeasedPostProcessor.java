@@ -7,11 +7,13 @@ import io.leasehold.spring.internal.base.BeanProxies;
 import io.leasehold.spring.internal.call.Admission;
 import io.leasehold.spring.internal.call.LeasedInterceptor;
 import io.leasehold.spring.internal.method.LeasedMethod;
+import io.leasehold.spring.internal.reads.StaleUpdates;
 import io.leasehold.spring.internal.scope.ExecutorLeases;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import io.leasehold.spring.internal.scope.OpenTransactions;
 import io.leasehold.spring.internal.scope.TriggeredTask;
 import io.leasehold.spring.internal.startup.ApplicationTests;
+import io.leasehold.spring.internal.startup.SelfCalls;
 import io.leasehold.spring.internal.startup.StartupCheck;
 import java.lang.reflect.Method;
 import java.time.Clock;
@@ -83,7 +85,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     private final transient LeasedInterceptor interceptor;
     private final transient ObjectProvider<LeaseClient> clients;
     private final transient Supplier<LeaseSpecs> specs;
-    private final transient Set<String> leasedBeans = ConcurrentHashMap.newKeySet();
+    private final transient Map<String, Class<?>> leasedBeans = new ConcurrentHashMap<>();
     private transient Consumer<LeaseSetupException> onDoubt = mistake -> LOG.warn(mistake.getMessage());
 
     /** Is kept from the start on, because Spring may not find the bean while it destroys others. */
@@ -168,6 +170,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         if (LeaseScope.HAS_TRANSACTIONS) {
             OpenTransactions.watch(bean);
         }
+        interceptor.watch(bean);
         return bean;
     }
 
@@ -192,9 +195,10 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
      */
     @Override
     public @Nullable Object postProcessAfterInitialization(Object bean, String beanName) {
-        for (LeasedMethod method : methodsOf(AopProxyUtils.ultimateTargetClass(bean))) {
+        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+        for (LeasedMethod method : methodsOf(type)) {
             admission.register(beanName, method);
-            leasedBeans.add(beanName);
+            leasedBeans.put(beanName, ClassUtils.getUserClass(type));
         }
         if (bean instanceof LeaseClient client && !ApplicationTests.isMock(client)) {
             client.keepLeasesAtShutdown();
@@ -226,7 +230,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     /**
      * Checks the methods of all beans, also of lazy ones.
      *
-     * @throws LeaseSetupException if no call of one of them can work
+     * @throws LeaseSetupException if no call of one of them can work, or if its bean calls it without the lease
      */
     @Override
     public void afterSingletonsInstantiated() {
@@ -240,8 +244,12 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
                     .filter(name -> !factory.containsSingleton(name)
                             && !factory.getBeanDefinition(name).isAbstract())
                     .forEach(name -> readLazyBean(name, factory.getType(name, false)));
-            ShutdownOrder.closeClientsLast(factory, leasedBeans);
+            ShutdownOrder.closeClientsLast(factory, leasedBeans.keySet());
+            if (!leasedBeans.isEmpty()) {
+                StaleUpdates.watchFactoriesOf(factory);
+            }
         }
+        Set.copyOf(leasedBeans.values()).forEach(type -> SelfCalls.refuse(type, methodsOf(type)));
         StartupCheck startup = new StartupCheck(beans.orElseThrow(), knownClient, specs, onDoubt);
         List.copyOf(methods.values()).forEach(method -> startup.check(method, !ofCreatedBeans.contains(method)));
     }
@@ -251,7 +259,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
             if (type != null
                     && !type.isInterface()
                     && !methodsOf(ClassUtils.getUserClass(type)).isEmpty()) {
-                leasedBeans.add(name);
+                leasedBeans.put(name, ClassUtils.getUserClass(type));
             }
         } catch (LeaseSetupException e) {
             onDoubt.accept(e); // this profile may lack its properties, and never create it

@@ -338,8 +338,7 @@ class AdviceInPlaceTest {
             assertThatThrownBy(() -> shop.register("1")).isInstanceOf(ConstraintViolationException.class);
             assertThatThrownBy(shop.registerLater("2")::block).isInstanceOf(ConstraintViolationException.class);
             assertThat(shop.skips()).isEmpty();
-            shop.register("3");
-            assertThat(shop.skips()).hasSize(1);
+            assertThatThrownBy(() -> shop.register("3")).isInstanceOf(LeaseHeldByOtherException.class);
         }
         assertThat(CHECKED_CODES).containsExactly("1", "2", "1", "2", "3");
         assertThat(WORK).containsExactly("1", "2");

@@ -21,6 +21,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
+import org.aspectj.lang.annotation.Aspect;
+import org.aspectj.lang.annotation.Before;
 import org.hibernate.validator.messageinterpolation.ParameterMessageInterpolator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -28,10 +30,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.EnableAspectJAutoProxy;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.Order;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -91,7 +97,7 @@ class DeferredChecksTest {
 
     public static class Access {
         final List<String> runs = new ArrayList<>();
-        boolean isOwner = true;
+        public boolean isOwner = true;
         Runnable reads = () -> {};
 
         public boolean allows() {
@@ -143,14 +149,32 @@ class DeferredChecksTest {
     static class Owners {
         @Leased("held")
         public void lookUp() {}
+
+        @PreAuthorize("@access.isOwner || true")
+        @Leased("held")
+        public void lookUpChecked() {}
+    }
+
+    /** No check behind an aspect is tried early or deferred. */
+    @Aspect
+    @Order(0)
+    @EnableAspectJAutoProxy
+    static class Audit {
+        @Before("execution(* held())")
+        void note() {}
     }
 
     @BeforeEach
     void start() {
+        startWith(context -> {});
+    }
+
+    private void startWith(Consumer<AnnotationConfigApplicationContext> more) {
         SHOP.reset();
         instance = Instance.of(
                 UUID.randomUUID().toString(),
                 context -> {
+                    more.accept(context);
                     context.registerBean(PlatformTransactionManager.class, () -> SHOP.transactions);
                     context.registerBean("access", Access.class, () -> access);
                     context.registerBean(LeaseSpecs.class, () -> key -> {
@@ -304,9 +328,15 @@ class DeferredChecksTest {
         assertDenied(till::skippable);
     }
 
-    @Test
-    void aLeasedGetterInTheCheckLeavesAStrangerNoMinimumHold() {
-        access.reads = instance.bean(Owners.class)::lookUp;
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void aLeasedGetterInTheCheckLeavesAStrangerNoMinimumHold(boolean hasOwnCheck, boolean isBehindAnAspect) {
+        if (isBehindAnAspect) {
+            instance.close();
+            startWith(context -> context.register(Audit.class));
+        }
+        Owners owners = instance.bean(Owners.class);
+        access.reads = hasOwnCheck ? owners::lookUpChecked : owners::lookUp;
         access.isOwner = false;
         assertDenied(till::held);
         access.isOwner = true;

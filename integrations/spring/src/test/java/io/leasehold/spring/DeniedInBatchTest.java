@@ -3,11 +3,14 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.Fence;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.fencing.JdbcFencingGate;
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -18,16 +21,23 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.authorization.AuthorizationDecision;
 import org.springframework.security.authorization.AuthorizationResult;
+import org.springframework.security.authorization.method.AuthorizationInterceptorsOrder;
+import org.springframework.security.authorization.method.AuthorizationManagerBeforeMethodInterceptor;
 import org.springframework.security.authorization.method.HandleAuthorizationDenied;
 import org.springframework.security.authorization.method.MethodAuthorizationDeniedHandler;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
@@ -95,6 +105,7 @@ class DeniedInBatchTest {
 
     public static class Access {
         final AtomicInteger runs = new AtomicInteger();
+        Runnable during = () -> {};
         private final JdbcTemplate sql;
 
         Access(JdbcTemplate sql) {
@@ -103,6 +114,7 @@ class DeniedInBatchTest {
 
         public boolean owns(String user, int id) {
             runs.incrementAndGet();
+            during.run();
             return user.equals(sql.queryForObject("select owner from bills where id = ?", String.class, id));
         }
     }
@@ -245,6 +257,41 @@ class DeniedInBatchTest {
             assertThat(isTaken(1)).isTrue();
         });
         assertThat(paid()).containsExactly(1, 0, 0);
+    }
+
+    @Test
+    void whileACheckRunsTheEarlierLeasesOfTheBatchStillFence() {
+        start(SecurityFirst.class);
+        List<Fence> fencing = new ArrayList<>();
+        batch(() -> {
+            till.pay("ann", 1);
+            instance.bean(Access.class).during = () -> fencing.addAll(LeaseScope.decided(LeaseScope.fences()));
+            till.pay("ann", 3);
+        });
+        assertThat(fencing).extracting(Fence::key).containsExactly("bill/1");
+    }
+
+    /** Denies each call behind its {@code @PreAuthorize}. */
+    static class SecondCheck {
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor secondCheck() {
+            var check = new AuthorizationManagerBeforeMethodInterceptor(
+                    new AnnotationMatchingPointcut(null, Leased.class),
+                    (login, call) -> new AuthorizationDecision(false));
+            check.setOrder(AuthorizationInterceptorsOrder.JSR250.getOrder());
+            return check;
+        }
+    }
+
+    @Test
+    void theLastOfTwoChecksDecides() {
+        start(SecondCheck.class);
+        batch(() -> {
+            assertDenied(() -> till.pay("ann", 1));
+            assertThat(instance.bean(Access.class).runs).as("deferred").hasValue(1);
+            assertThat(isTaken(1)).isFalse();
+        });
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaseClient;
 import java.util.function.Consumer;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -44,6 +45,10 @@ final class Instance implements AutoCloseable {
                         .open(),
                 more,
                 beans);
+    }
+
+    BeanFactory beans() {
+        return context.getBeanFactory();
     }
 
     <T> T bean(Class<T> type) {

@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import jakarta.persistence.Column;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.Embedded;
 import jakarta.persistence.Entity;
@@ -9,12 +10,16 @@ import jakarta.persistence.FetchType;
 import jakarta.persistence.Id;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.Version;
+import java.math.BigDecimal;
+import java.time.LocalDateTime;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hibernate.SessionFactory;
+import org.hibernate.annotations.DynamicUpdate;
+import org.hibernate.annotations.Formula;
 import org.hibernate.stat.Statistics;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -52,11 +57,11 @@ final class JpaShop implements AutoCloseable {
 
     /** Hibernate calls its getters. */
     @Entity(name = "Customer")
+    @DynamicUpdate
     public static class Customer {
         private long id;
         private long visits;
-        boolean isBroken;
-        int reads;
+        private Long points;
 
         @Id
         public long getId() {
@@ -68,16 +73,45 @@ final class JpaShop implements AutoCloseable {
         }
 
         public long getVisits() {
-            reads++;
-            if (isBroken) {
-                throw new IllegalStateException("the getter fails");
-            }
             return visits;
         }
 
         public void setVisits(long visits) {
             this.visits = visits;
         }
+
+        public Long getPoints() {
+            return points;
+        }
+
+        public void setPoints(Long points) {
+            this.points = points;
+        }
+    }
+
+    /** The database rounds its values. */
+    @Entity(name = "Price")
+    public static class Price {
+        @Id
+        long id;
+
+        long sales;
+
+        @Column(precision = 10, scale = 2)
+        BigDecimal amount;
+
+        LocalDateTime changed;
+
+        @Embedded
+        Lottery lottery;
+    }
+
+    @Embeddable
+    public static class Lottery {
+        String prize;
+
+        @Formula("rand()")
+        double ticket;
     }
 
     @Entity(name = "Invoice")
@@ -105,8 +139,8 @@ final class JpaShop implements AutoCloseable {
         LocalContainerEntityManagerFactoryBean bean = new LocalContainerEntityManagerFactoryBean();
         bean.setDataSource(wrapping.apply(new DriverManagerDataSource(url)));
         bean.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        bean.setManagedTypes(
-                PersistenceManagedTypes.of(Stream.of(Bill.class, Address.class, Customer.class, Invoice.class)
+        bean.setManagedTypes(PersistenceManagedTypes.of(
+                Stream.of(Bill.class, Address.class, Customer.class, Invoice.class, Price.class, Lottery.class)
                         .map(Class::getName)
                         .toArray(String[]::new)));
         bean.setJpaPropertyMap(Map.of(
@@ -123,7 +157,7 @@ final class JpaShop implements AutoCloseable {
     /** Leaves the bills 1 and 2 of customer 1. */
     void reset() {
         elsewhere.execute("""
-                delete from Bill; delete from Customer; delete from Invoice;
+                delete from Bill; delete from Customer; delete from Invoice; delete from Price;
                 insert into Customer (id, visits) values (1, 0);
                 insert into Invoice (id, paid, version) values (1, 0, 0);
                 insert into Bill (id, paid, state, town, customer_id) values (1, 0, 'open', 'Ely', 1), (2, 0, 'open', 'Ely', 1)

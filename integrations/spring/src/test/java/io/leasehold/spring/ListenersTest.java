@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.awspring.cloud.sqs.annotation.SqsHandler;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.commons.logging.impl.NoOpLog;
 import org.apache.qpid.protonj2.client.Delivery;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,7 @@ import org.springframework.amqp.client.annotation.AmqpListener;
 import org.springframework.amqp.client.listener.ProtonDeliveryListener;
 import org.springframework.amqp.rabbit.annotation.RabbitHandler;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.listener.support.ContainerUtils;
 import org.springframework.beans.BeanUtils;
 import org.springframework.context.event.EventListener;
 import org.springframework.data.redis.stream.StreamListener;
@@ -52,6 +55,7 @@ class ListenersTest {
     private final TestLeases leases = TestLeases.open();
     private final Instance instance = Instance.of(leases.client(), Listeners.class);
     private final AtomicInteger handled = instance.bean(Listeners.class).handled();
+    private Thread caller;
 
     @Retention(RetentionPolicy.RUNTIME)
     @KafkaListener(topics = "t")
@@ -278,7 +282,10 @@ class ListenersTest {
                             method, instance.bean(Listeners.class), new Object[method.getParameterCount()]);
                     return result instanceof Mono<?> mono ? mono.block() : result;
                 },
-                task -> new Thread(task).start());
+                task -> {
+                    caller = new Thread(task);
+                    caller.start();
+                });
         passTimeUntil(() -> leases.provider().requests(FlakyProvider.Verb.ACQUIRE) > before);
         return call;
     }
@@ -349,7 +356,6 @@ class ListenersTest {
                 "webSocket",
                 "composedWebSocket",
                 "event",
-                "web",
                 "webSkipping"
             })
     void othersAreSkipped(String name) throws Exception {
@@ -360,7 +366,7 @@ class ListenersTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"impatient", "notWaiting", "throwing", "throwingLater"})
+    @ValueSource(strings = {"impatient", "notWaiting", "throwing", "throwingLater", "web"})
     void aListenerThrowsWhenItsOwnWaitEnds(String name) throws Exception {
         try (Lease busy = leases.another("other").acquire("k")) {
             CompletableFuture<Object> call = call(name);
@@ -368,6 +374,33 @@ class ListenersTest {
             assertThatThrownBy(call::join).hasCauseInstanceOf(LeaseHeldByOtherException.class);
             assertThat(handled).hasValue(0);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rabbit", "rabbitHandler"})
+    void rabbitRequeuesAMessageWhoseWaitAShutdownEnds(String name) throws Exception {
+        try (Lease busy = leases.another("other").acquire("k")) {
+            CompletableFuture<Object> interrupted = call(name);
+            caller.interrupt();
+            assertThat(isRequeued(interrupted)).isTrue();
+
+            CompletableFuture<Object> closed = call(name);
+            leases.client().close();
+            assertThat(isRequeued(closed)).isTrue();
+        }
+    }
+
+    @Test
+    void otherListenersFailAsAnyMethod() throws Exception {
+        try (Lease busy = leases.another("other").acquire("k")) {
+            CompletableFuture<Object> interrupted = call("kafka");
+            caller.interrupt();
+            assertThat(isRequeued(interrupted)).isFalse();
+        }
+    }
+
+    private static boolean isRequeued(CompletableFuture<Object> call) {
+        return ContainerUtils.shouldRequeue(false, catchThrowable(call::join), new NoOpLog());
     }
 
     @Test
@@ -379,9 +412,7 @@ class ListenersTest {
         assertThat(Warnings.during(strict::afterSingletonsInstantiated)
                         .lines()
                         .filter(line -> line.contains("$Listeners.")))
-                .satisfiesExactlyInAnyOrder(
-                        line -> assertThat(line).contains(".throwing is a listener", "no waitFor"),
-                        line -> assertThat(line).contains(".web is a web handler", "answers 200"));
+                .satisfiesExactlyInAnyOrder(line -> assertThat(line).contains(".throwing is a listener", "no waitFor"));
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -155,6 +156,46 @@ class ReactiveTransactionsTest {
 
         manager.mayEnd.complete(null);
         await().until(() -> client.held().isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void neitherACancellationNorAnErrorOvertakesTheCommitOfAService(boolean isError) {
+        CompletableFuture<Void> timeout = new CompletableFuture<>();
+        Mono<?> service = transaction.transactional(Mono.just("written")).timeout(Mono.fromFuture(timeout));
+        Disposable call = calls.once(service, null).onErrorComplete().subscribe();
+        manager.isEnding.join();
+        if (isError) {
+            timeout.complete(null);
+        } else {
+            call.dispose();
+        }
+        await().during(Duration.ofMillis(200)).until(() -> client.held().size() == 1);
+
+        manager.mayEnd.complete(null);
+        await().atMost(Duration.ofSeconds(4)).until(() -> client.held().isEmpty());
+    }
+
+    @Test
+    void aTransactionOfSomebodyElseThatDoesNotCommitKeepsNoKey() {
+        CompletableFuture<Void> hasBegun = new CompletableFuture<>();
+        Disposable other = transaction.transactional(Mono.never()).subscribe();
+        Disposable call = calls.once(Mono.never().doOnRequest(count -> hasBegun.complete(null)), null)
+                .subscribe();
+        hasBegun.join();
+        call.dispose();
+        await().atMost(Duration.ofSeconds(4)).until(() -> client.held().isEmpty());
+        other.dispose();
+    }
+
+    @Test
+    @Tag("slow")
+    void aCommitThatHangsKeepsTheKeyOnlyForAWhile() {
+        Disposable call = calls.once(transaction.transactional(Mono.just("written")), null)
+                .subscribe();
+        manager.isEnding.join();
+        call.dispose();
+        await().atMost(MAX_WAIT).until(() -> client.held().isEmpty());
     }
 
     @ParameterizedTest

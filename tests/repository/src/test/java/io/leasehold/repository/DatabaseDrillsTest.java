@@ -152,7 +152,7 @@ class DatabaseDrillsTest {
                 import org.springframework.data.mongodb.core.MongoTemplate;
                 @Service
                 class Shipping {
-                    @Leased(value = "order/#{#order}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+                    @Leased(value = "order/#{#order}", waitFor = "5s", shortLived = true)
                     %s
                     public void ship(long order, MongoTemplate mongo) {
                         work.beginIgnoringInterrupt();

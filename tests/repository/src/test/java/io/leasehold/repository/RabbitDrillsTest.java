@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -101,8 +104,9 @@ class RabbitDrillsTest {
     }
 
     /** A container that gives up interrupts all consumers, and then closes their channels in turn. Only a rejection that comes first drops a message. */
-    @Test
-    void messagesThatStillWaitAtTheEndOfAShutdownGoToAnotherInstance() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void messagesThatStillWaitAtTheEndOfAShutdownGoToAnotherInstance(boolean hasCustomizer) throws Exception {
         int consumersEach = 8;
         int messages = 2 * consumersEach;
         properties.put("spring.rabbitmq.listener.simple.default-requeue-rejected", "false");
@@ -110,7 +114,7 @@ class RabbitDrillsTest {
         properties.put("spring.rabbitmq.listener.simple.prefetch", "1");
         properties.put(SPRINGS_TIMEOUT, LONGER_THAN_THE_DEFAULT.toString());
         DrillWork work;
-        try (Drill drill = drill("orders", orderListener())) {
+        try (Drill drill = drill("orders", hasCustomizer ? orderListener(CUSTOMIZER) : orderListener())) {
             work = workOf(drill);
             Lease busy = drill.instances().get(0).leases.tryAcquire("order/1").orElseThrow();
             for (int i = 0; i < messages; i++) {
@@ -195,8 +199,11 @@ class RabbitDrillsTest {
         }
     }
 
-    private static PageCode orderListener() {
-        return PageCode.of(PAGE, "class OrderListener", CUSTOMIZER)
+    private static PageCode orderListener(String... more) {
+        return PageCode.of(
+                        PAGE,
+                        Stream.concat(Stream.of("class OrderListener"), Stream.of(more))
+                                .toArray(String[]::new))
                 .replacing("@KafkaListener.*", PageCode.inline(PAGE, "@RabbitListener(queues"));
     }
 

@@ -1,14 +1,18 @@
 package io.leasehold.spring.boot;
 
-import io.leasehold.Durations;
 import io.leasehold.spring.FencedTransactions;
 import io.leasehold.spring.LeaseSetupException;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.aot.AotDetector;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.ParameterizedTypeReference;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
@@ -16,6 +20,9 @@ import org.springframework.util.ClassUtils;
 /** Checks at each start that the properties are in force. It has no condition, because AOT decides conditions when the application is built. */
 record PropertiesCheck(LeaseholdProperties properties, Environment environment, ListableBeanFactory beans)
         implements SmartInitializingSingleton {
+
+    private static final ResolvableType TEXTS_BY_KEY =
+            ResolvableType.forType(new ParameterizedTypeReference<Map<String, Map<String, String>>>() {});
 
     @Override
     public void afterSingletonsInstantiated() {
@@ -27,13 +34,18 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
                             "leasehold.fenced-transactions is false, but writes are fenced, because it was true for process-aot",
                             "Give it the same value in the build and at the start.");
         }
-        if (properties.ttl().toMillis() < 1_000
-                && environment.getProperty("leasehold.ttl", "").strip().matches("\\d+")) {
-            new ProbableMistakes(environment)
-                    .report(
-                            "leasehold.ttl is " + Durations.text(properties.ttl())
-                                    + ", because a bare number means milliseconds",
-                            "Write the unit, as in 30s.");
+        requireUnit("leasehold.ttl", environment.getProperty("leasehold.ttl", ""));
+        Binder.get(environment)
+                .bind("leasehold.leases", Bindable.<Map<String, Map<String, String>>>of(TEXTS_BY_KEY))
+                .orElse(Map.of())
+                .forEach((key, texts) -> requireUnit("the ttl of '" + key + "'", texts.getOrDefault("ttl", "")));
+    }
+
+    private static void requireUnit(String ttl, String value) {
+        if (value.strip().matches("[1-9]\\d{0,2}")) {
+            throw new LeaseSetupException(
+                    ttl + " is " + value + " ms, because a bare number means milliseconds",
+                    "Write the unit, as in 30s.");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.boot;
 
+import io.leasehold.spring.LeaseSetupException;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -18,13 +19,15 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
-/** Finds the properties below {@code leasehold} that nothing reads. It never shows their values, which may be secrets. */
+/** Finds the properties below {@code leasehold} that nothing reads, and refuses those that are misspelt. It never shows their values, which may be secrets. */
 final class UnknownProperties {
 
     private static final ConfigurationPropertyName OURS = ConfigurationPropertyName.of("leasehold");
 
     /** So many letters may differ in a name that counts as misspelt. */
     private static final int TYPO = 2;
+
+    private static final String SUGGESTION = " (did you mean leasehold.";
 
     /** Maps and lists, in Spring's uniform form, and the TCK's system properties. */
     private static final Pattern NESTED = Pattern.compile(
@@ -49,13 +52,16 @@ final class UnknownProperties {
             }
         }
         if (!unknown.isEmpty()) {
-            new ProbableMistakes(environment)
-                    .report(
-                            (unknown.size() == 1
-                                            ? "this property is unknown, and has"
-                                            : "these properties are unknown, and have")
-                                    + " no effect: " + String.join(", ", unknown),
-                            "Correct or remove each one. A setting of the provider goes below leasehold.settings, and a key with dots into brackets, as in leasehold.leases[a.b].ttl.");
+            LeaseSetupException mistake = new LeaseSetupException(
+                    (unknown.size() == 1
+                                    ? "this property is unknown, and has"
+                                    : "these properties are unknown, and have")
+                            + " no effect: " + String.join(", ", unknown),
+                    "Correct or remove each one. A setting of the provider goes below leasehold.settings, and a key with dots into brackets, as in leasehold.leases[a.b].ttl.");
+            if (unknown.stream().anyMatch(description -> description.contains(SUGGESTION))) {
+                throw mistake;
+            }
+            new ProbableMistakes(environment).report(mistake);
         }
     }
 
@@ -74,7 +80,7 @@ final class UnknownProperties {
         if (isVariable && (distance != 1 || uniform.matches(".*\\.\\d+"))) {
             return Optional.empty();
         }
-        return Optional.of(name + (distance <= TYPO ? " (did you mean leasehold." + nearest + "?)" : ""));
+        return Optional.of(name + (distance <= TYPO ? SUGGESTION + nearest + "?)" : ""));
     }
 
     /** Levenshtein's distance, without dots and dashes. */

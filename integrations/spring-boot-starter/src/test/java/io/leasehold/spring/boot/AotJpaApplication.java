@@ -3,6 +3,7 @@ package io.leasehold.spring.boot;
 import io.leasehold.spring.boot.Bank.Account;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -12,6 +13,7 @@ import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfigu
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -33,10 +35,19 @@ public class AotJpaApplication {
                     SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
             TransactionTemplate transactions = context.getBean(TransactionTemplate.class);
             transactions.executeWithoutResult(status -> entities.persist(new Account()));
-            transactions.executeWithoutResult(status -> {
-                Account early = entities.find(Account.class, 0);
-                context.getBean(Bank.Jobs.class).under("account", () -> early.balance++);
-            });
+            Bank.Jobs jobs = context.getBean(Bank.Jobs.class);
+            Runnable deposit =
+                    () -> transactions.executeWithoutResult(status -> entities.find(Account.class, 0).balance++);
+            try {
+                transactions.executeWithoutResult(status -> {
+                    Account early = entities.find(Account.class, 0);
+                    CompletableFuture.runAsync(() -> jobs.under("account", deposit))
+                            .join();
+                    jobs.under("account", () -> early.balance += 10);
+                });
+            } catch (OptimisticLockingFailureException e) {
+                System.out.println(e.getMessage());
+            }
             System.out.println("balance: " + entities.find(Account.class, 0).balance);
         }
     }

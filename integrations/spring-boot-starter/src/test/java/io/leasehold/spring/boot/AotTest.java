@@ -86,9 +86,9 @@ class AotTest {
 
     @Test
     @Tag("slow")
-    void anEntityFromBeforeTheLeaseIsReported() throws Exception {
+    void anEntityFromBeforeTheLeaseOverwritesNothing() throws Exception {
         assertThat(processAndStartWithFencing(AotJpaApplication.class, true))
-                .contains("balance: 1", "Jobs.under has changed " + Bank.Account.class.getName());
+                .contains("balance: 1", "Jobs.under would overwrite " + Bank.Account.class.getName());
         assertThat(directory.resolve("resources/META-INF/native-image/example/shop/reflect-config.json"))
                 .content()
                 .contains("org.hibernate.Version", "EntityManagerHolder", "datasource.ConnectionHolder");

@@ -2,12 +2,9 @@ package io.leasehold.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.Lease;
-import io.leasehold.LeaseClient;
 import io.leasehold.spring.Leased;
 import io.leasehold.tck.ServerProcess;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,9 +32,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.data.domain.Page;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.test.context.TestContextManager;
 import reactor.core.publisher.Flux;
 
@@ -54,7 +49,7 @@ class MistakesTest {
     public record Order(long id, List<Order> parts) {}
 
     static class Orders {
-        @Leased("${key:order}")
+        @Leased(value = "${key:order}", ttl = "${ttl:}")
         void ship(long id, Order order, Map<String, String> names) {}
     }
 
@@ -83,8 +78,17 @@ class MistakesTest {
             leasehold.moving-to=zookeeper://127.0.0.1:1 | no provider            | io.leasehold:leasehold-provider-zookeeper
             leasehold.uri=jdbc:sqlite:leases            | No suitable driver     | dependencies
             leasehold.settings.namespace=shop           | no setting 'namespace' | leasehold.settings
-            leasehold.ttl=30                            | minimum is 50 ms       | 30s
-            leasehold.leases.order.ttl=30               | minimum is 50 ms       | 30s
+            leasehold.ttl=30ms                          | minimum is 50 ms       | 30s
+            leasehold.leases.order.ttl=30ms             | minimum is 50 ms       | 30s
+            leasehold.ttl=600                           | bare number            | 30s
+            leasehold.leases.nightly-report.ttl=600     | bare number            | 30s
+            leasehold.leases[a/b.c].ttl=600             | bare number            | 30s
+            ttl=600                                     | bare number            | 30s
+            leasehold.url=redis://localhost             | mean leasehold.uri?    | Correct
+            leasehold.fenced-transaction=true           | fenced-transactions?   | Correct
+            key=#id                                     | names the parameter id | #{#id}
+            key=order/{id}                              | names the parameter id | #{#id}
+            key=#{#id}/#order.id                        | the parameter order    | #{#order}
             leasehold.fenced-transactions=true          | no DataSource          | JDBC
             key=order/#{id}                             | 'id' is unknown        | #{#id}
             key=order/#{order.id}                       | 'order' is unknown     | #{#order}
@@ -101,7 +105,7 @@ class MistakesTest {
 
     @Test
     void lazyBeansAndLeadersAreCheckedToo() {
-        ApplicationContextRunner wrong = application.withPropertyValues("leasehold.ttl=30");
+        ApplicationContextRunner wrong = application.withPropertyValues("leasehold.ttl=30ms");
         requireRefused(
                 wrong.withBean(Orders.class, Orders::new, definition -> definition.setLazyInit(true)),
                 "Orders.ship",
@@ -149,13 +153,10 @@ class MistakesTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            key=#id                           | names the parameter id
-            key=order/{id}                    | names the parameter id
-            key=#{#id}/#order.id              | names the parameter order
-            leasehold.url=redis://localhost   | did you mean leasehold.uri?
-            leasehold.fenced-transaction=true | did you mean leasehold.fenced-transactions?
+            key={id}/#{#id}                   | names the parameter id
+            key={order-service}/#{#id}        | names the parameter order
+            leasehold.team=payments           | leasehold.team
             leasehold.leases.a.b.ttl=1m       | leasehold.leases.a.b.ttl
-            leasehold.ttl=600                 | bare number
             leasehold.use-spring-redis=true   | has no effect
             """)
     void whatIsProbablyWrongGetsOneWarning(String property, String problem, CapturedOutput log) {
@@ -174,6 +175,8 @@ class MistakesTest {
                 "key=#{@leaseClient.closed}",
                 "leasehold.leases[reports/a.b].minimumHold=1s",
                 "leasehold.require[0]=FAIR_QUEUE",
+                "leasehold.ttl=15000",
+                "ttl=600ms",
                 "leasehold.at_most_for=1h"
             })
     void whatIsRightPassesTheStrictCheck(String property) {
@@ -187,7 +190,7 @@ class MistakesTest {
     }
 
     @Test
-    void onlyMisspeltVariablesAreReported(CapturedOutput log) {
+    void onlyMisspeltVariablesAreRefused(CapturedOutput log) {
         Map<String, Object> variables = Map.of(
                 "LEASEHOLD_URL",
                 "hunter2",
@@ -197,12 +200,12 @@ class MistakesTest {
                 "a",
                 "LEASEHOLD_AT_MOST_FOR",
                 "1h");
-        requireOneWarningOrStrictRefusal(
+        requireRefused(
                 application.withInitializer(context -> context.getEnvironment()
                         .getPropertySources()
                         .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables))),
-                log,
-                "this property is unknown, and has no effect: leasehold.url");
+                "this property is unknown, and has no effect: leasehold.url",
+                "Correct");
         assertThat(log.getAll()).doesNotContain("hunter2");
     }
 
@@ -221,27 +224,6 @@ class MistakesTest {
                     .withPropertyValues("leasehold.strict=true", cure)
                     .run(context -> assertThat(context).hasNotFailed());
         }
-    }
-
-    @Test
-    void aSkipIsReportedOnceUnlessASchedulerMadeTheCall(CapturedOutput log) {
-        application
-                .withBean(Orders.class)
-                .withBean(ThreadPoolTaskScheduler.class)
-                .run(context -> {
-                    Runnable call = () -> context.getBean(Orders.class).ship(1, null, null);
-                    try (Lease taken = context.getBean(LeaseClient.class).acquire("order")) {
-                        context.getBean(TaskScheduler.class)
-                                .schedule(call, Instant.EPOCH)
-                                .get();
-                        assertThat(log.getAll()).doesNotContain("is skipped");
-                        call.run();
-                        call.run();
-                        assertThat(log.getAll())
-                                .containsOnlyOnce("ship is skipped")
-                                .contains("ifTaken");
-                    }
-                });
     }
 
     static class Results {

@@ -67,13 +67,13 @@ class R2dbcTest {
             this.database = database;
         }
 
-        @Leased(value = "account/#{#id}", waitFor = "30s", ifTaken = Leased.IfTaken.THROW)
+        @Leased(value = "account/#{#id}", waitFor = "30s")
         @Transactional
         public Mono<Void> deposit(int id, int amount) {
             return balance(id).flatMap(balance -> save(id, balance + amount));
         }
 
-        @Leased(value = "account/#{#id}", waitFor = "30s", ifTaken = Leased.IfTaken.THROW)
+        @Leased(value = "account/#{#id}", waitFor = "30s")
         @Transactional
         public Mono<Void> depositFenced(int id, int amount, Fence fence) {
             return database.sql("UPDATE account SET token = :token WHERE id = :id AND token <= :token")

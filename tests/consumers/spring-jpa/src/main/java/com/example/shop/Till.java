@@ -19,14 +19,14 @@ class Till {
         this.entities = entities;
     }
 
-    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", shortLived = true)
     @Transactional
     public void pay(long orderId, long cents) {
         Order order = orders.findById(orderId).orElseThrow();   // the first read of the order
         order.addPayment(cents);
     }
 
-    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", shortLived = true)
     @Transactional
     public void payRefreshed(long orderId, long cents, LockModeType lock) {
         Order order = orders.findById(orderId).orElseThrow();
@@ -35,7 +35,7 @@ class Till {
         order.addPayment(cents);
     }
 
-    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", shortLived = true)
     @Transactional
     public void payFoundAgain(long orderId, long cents) {
         entities.flush();
@@ -44,7 +44,7 @@ class Till {
     }
 
     @PreAuthorize("@access.owns(#user, #orderId)")
-    @Leased(value = "order/#{#orderId}", waitFor = "5s", ifTaken = Leased.IfTaken.THROW, shortLived = true)
+    @Leased(value = "order/#{#orderId}", waitFor = "5s", shortLived = true)
     @Transactional
     public void payOwn(String user, long orderId, long cents) {
         orders.findById(orderId).orElseThrow().addPayment(cents);

@@ -30,14 +30,14 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Drills the page on locking an entity. In each round, both instances get a request that pays the same order, and both have made their early reads
- * before either asks for the lease. So a request that breaks the page's rule loses exactly one payment a round.
+ * before either asks for the lease. So of the requests that break the page's rule, exactly one a round would overwrite the other.
  */
 @ExtendWith(OutputCaptureExtension.class)
 class PaymentsDrillTest {
 
     private static final Path PAGE = Path.of("../../../docs/how-to/lock-an-entity.md");
     private static final int ROUNDS = 10;
-    private static final String STALE_ENTITY = "Till.pay has changed com.example.shop.Order";
+    private static final String STALE_ENTITY = "Till.pay would overwrite com.example.shop.Order.paid";
     private static final String SNAPSHOT = "Till.pay got its lease inside a transaction at REPEATABLE READ";
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -52,36 +52,36 @@ class PaymentsDrillTest {
     @ValueSource(strings = {"postgresql", "mariadb"})
     void withThePagesSettingsNoPaymentIsLost(String database, CapturedOutput log) throws Exception {
         start(database, settingsOfThePage());
-        assertThat(lostBy("payments")).isZero();
-        assertThat(lostBy("payments?lookUp=1")).isZero();
-        assertThat(lostBy("own-payments?lookUp=1")).isZero();
+        assertThat(refusedOf("payments")).isZero();
+        assertThat(refusedOf("payments?lookUp=1")).isZero();
+        assertThat(refusedOf("own-payments?lookUp=1")).isZero();
         assertOnlyTheOwnerPays();
         assertThat(log).doesNotContain(STALE_ENTITY, SNAPSHOT);
 
-        assertThat(lostBy("payments?transaction=DEFAULT&lookUp=1")).as("in a caller's transaction").isEqualTo(ROUNDS);
+        assertThat(refusedOf("payments?transaction=DEFAULT&lookUp=1")).as("in a caller's transaction").isEqualTo(ROUNDS);
         assertThat(log.getAll().contains(SNAPSHOT)).isEqualTo(database.equals("mariadb"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"postgresql", "mariadb"})
-    void withoutThemOnlyTheAdviceOfItsTableHelps(String database, CapturedOutput log) throws Exception {
-        int lostToASnapshot = database.equals("mariadb") ? ROUNDS : 0;
+    void withOpenInViewEachPaymentIsBookedOrRefused(String database, CapturedOutput log) throws Exception {
+        int refusedForASnapshot = database.equals("mariadb") ? ROUNDS : 0;
         start(database);
-        assertThat(lostBy("own-payments")).as("after an ownership check").isZero();
-        assertThat(lostBy("own-payments?lookUp=2")).as("after another entity, such as the user").isZero();
-        assertThat(lostBy("own-payments?transaction=DEFAULT")).isZero();
-        assertThat(lostBy("own-payments?transaction=READ_COMMITTED&lookUp=2")).isZero();
+        assertThat(refusedOf("own-payments")).as("after an ownership check").isZero();
+        assertThat(refusedOf("own-payments?lookUp=2")).as("after another entity, such as the user").isZero();
+        assertThat(refusedOf("own-payments?transaction=DEFAULT")).isZero();
+        assertThat(refusedOf("own-payments?transaction=READ_COMMITTED&lookUp=2")).isZero();
         assertOnlyTheOwnerPays();
-        assertThat(lostBy("payments?lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
-        assertThat(lostBy("payments?transaction=DEFAULT&lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
-        assertThat(lostBy("payments-found-again")).isZero();
-        assertThat(lostBy("payments?transaction=READ_COMMITTED&lookUp=2")).isZero();
-        assertThat(log).doesNotContain("has changed");
+        assertThat(refusedOf("payments?lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
+        assertThat(refusedOf("payments?transaction=DEFAULT&lookUp=1&refresh=PESSIMISTIC_WRITE")).isZero();
+        assertThat(refusedOf("payments-found-again")).isZero();
+        assertThat(refusedOf("payments?transaction=READ_COMMITTED&lookUp=2")).isZero();
+        assertThat(log).doesNotContain("would overwrite");
 
-        assertThat(lostBy("payments?lookUp=1")).as("with open-in-view").isEqualTo(ROUNDS);
+        assertThat(refusedOf("payments?lookUp=1")).as("with open-in-view").isEqualTo(ROUNDS);
         assertThat(log).contains(STALE_ENTITY);
-        assertThat(lostBy("payments?transaction=DEFAULT&lookUp=1&refresh=NONE")).isEqualTo(lostToASnapshot);
-        assertThat(lostBy("payments?transaction=DEFAULT&lookUp=2")).isEqualTo(lostToASnapshot);
+        assertThat(refusedOf("payments?transaction=DEFAULT&lookUp=1&refresh=NONE")).isEqualTo(refusedForASnapshot);
+        assertThat(refusedOf("payments?transaction=DEFAULT&lookUp=2")).isEqualTo(refusedForASnapshot);
     }
 
     private static String[] settingsOfThePage() throws Exception {
@@ -118,15 +118,18 @@ class PaymentsDrillTest {
         return instances.get(0).getBean(JdbcTemplate.class);
     }
 
-    /** Returns how many payments were answered with 200, and are missing from the order. */
-    private int lostBy(String request) {
+    /** Returns how many payments were answered with an error. The order must have all the others. */
+    private int refusedOf(String request) {
         sql().update("update orders set paid = 0");
+        List<Integer> statuses = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
             List<CompletableFuture<HttpResponse<Void>>> answers =
                     instances.stream().map(instance -> post(instance, request)).toList();
-            answers.forEach(answer -> assertThat(answer.join().statusCode()).as(request).isEqualTo(200));
+            answers.forEach(answer -> statuses.add(answer.join().statusCode()));
         }
-        return 2 * ROUNDS - sql().queryForObject("select paid from orders where id = 1", Integer.class);
+        int booked = sql().queryForObject("select paid from orders where id = 1", Integer.class);
+        assertThat(statuses).as(request).isSubsetOf(200, 500).filteredOn(status -> status == 200).hasSize(booked);
+        return 2 * ROUNDS - booked;
     }
 
     private void assertOnlyTheOwnerPays() {

@@ -42,6 +42,16 @@ public record AnnotationValues(ConfigurableBeanFactory beans) {
         return duration;
     }
 
+    /** Refuses a small number without a unit, whose author has probably meant seconds. */
+    Optional<Duration> ttl(String text) {
+        String value = text(text).strip();
+        if (value.matches("[1-9]\\d{0,2}")) {
+            throw new IllegalArgumentException(
+                    "ttl is " + value + " ms, because a bare number means milliseconds. Write the unit");
+        }
+        return duration("ttl", value);
+    }
+
     /** Spring's own forms count too, such as a bare number of milliseconds. */
     private static Duration parse(String text) {
         try {

@@ -88,6 +88,15 @@ public final class SnapshotWarning {
                 || text.startsWith(connection.getClass().getName() + "@");
     }
 
+    /** Opens no connection, and never throws. */
+    static boolean isKnownToReadSnapshot(Connection connection) {
+        try {
+            return !mayBeUnopened(connection) && readsSnapshot(connection);
+        } catch (SQLException | RuntimeException e) {
+            return false;
+        }
+    }
+
     private static boolean readsSnapshot(Connection connection) throws SQLException {
         return connection.getMetaData().getDatabaseProductName().matches("MySQL|MariaDB")
                 && !connection.getAutoCommit()

@@ -3,7 +3,6 @@ package io.leasehold.spring.internal.scope;
 import java.lang.reflect.Method;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
@@ -18,18 +17,6 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
 public record TriggeredRun(Instant time, Optional<Instant> next, String schedule, String task) {
 
     private static final ThreadLocal<@Nullable TriggeredRun> OF_THREAD = new ThreadLocal<>();
-
-    private static final Pattern SCHEDULERS = Pattern.compile(
-            "org\\.springframework\\.scheduling\\.support\\..*Runnable|org\\.quartz\\..*|java\\.util\\.TimerThread"
-                    + "|.*\\$ScheduledFutureTask|.*\\.SimpleAsyncTaskScheduler");
-
-    /** Whether any scheduler runs the present task, also with a period. */
-    public static boolean isOnSchedulerThread() {
-        return current().isPresent()
-                || StackWalker.getInstance()
-                        .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
-                                .anyMatch(SCHEDULERS.asMatchPredicate()));
-    }
 
     public static Optional<TriggeredRun> current() {
         return Optional.ofNullable(OF_THREAD.get());

@@ -31,7 +31,7 @@ import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.util.ClassUtils;
 
-/** Finds the mistakes in the key of a {@link Leased} method without calling it. It throws only if no call can work. */
+/** Finds the mistakes in the key of a {@link Leased} method without calling it. It throws only if no call can work as it is meant. */
 final class KeyCheck {
 
     private final KeyExpression key;
@@ -70,10 +70,20 @@ final class KeyCheck {
                         .find())
                 .findFirst()
                 .ifPresent(name -> report(
-                        false,
+                        isSlip(name, text),
                         "names the parameter " + name
                                 + " in constant text, so calls with different values share one lease",
                         "Write #{#" + name + "} to put the value into the key."));
+    }
+
+    /** A hash tag of Redis can look alike, as in <code>{order-service}/#{#order}</code>. Then an expression uses the parameter too. */
+    private boolean isSlip(String parameter, String constant) {
+        Pattern used = Pattern.compile("#" + Pattern.quote(parameter) + "\\b");
+        return !constant.contains("{" + parameter + "-")
+                && key.parts().stream()
+                        .filter(SpelExpression.class::isInstance)
+                        .noneMatch(
+                                part -> used.matcher(part.getExpressionString()).find());
     }
 
     /** Checks a node that is evaluated against the root, which has no properties. */

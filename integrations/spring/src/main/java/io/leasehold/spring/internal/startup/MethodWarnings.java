@@ -52,11 +52,6 @@ final class MethodWarnings {
                     "{} is a listener with ifTaken = THROW and no waitFor, so a message can use up its retries and be lost while the key is taken. Remove ifTaken to let it wait, or set waitFor",
                     name);
         }
-        if (leased.skipsByDefault() && EntryPoints.isWebHandler(method)) {
-            LOG.warn(
-                    "{} is a web handler without a result, so a call that is skipped because the key is taken answers 200. Set ifTaken = THROW, or ifTaken = SKIP if that is meant",
-                    name);
-        }
         if (isCacheable(method) || isCacheable(method.getDeclaringClass())) {
             LOG.warn(
                     "{} is @Cacheable and @Leased, so even a hit in the cache needs the key. Let a @Cacheable method of another bean call the @Leased one",
