@@ -17,6 +17,7 @@ module io.leasehold {
     exports io.leasehold.internal.shutdown;
     exports io.leasehold.internal.sql;
     exports io.leasehold.internal.text;
+    exports io.leasehold.recipe.internal.jobs;
 
     uses io.leasehold.LeaseClient.Builder;
     uses io.leasehold.spi.WriteLeaseProviderFactory;

@@ -37,6 +37,7 @@ public final class LeaseSpec {
     private static final class Values {
         private String key;
         private Duration ttl = DEFAULT_TTL;
+        private boolean hasOwnTtl;
         private double margin = DEFAULT_MARGIN;
         private Optional<Duration> heartbeatPeriod = Optional.empty();
         private LongSupplier term = NoTerm.LOWEST;
@@ -61,6 +62,7 @@ public final class LeaseSpec {
     private LeaseSpec with(Consumer<Values> change) {
         Values copy = new Values(values.key);
         copy.ttl = values.ttl;
+        copy.hasOwnTtl = values.hasOwnTtl;
         copy.margin = values.margin;
         copy.heartbeatPeriod = values.heartbeatPeriod;
         copy.term = values.term;
@@ -88,6 +90,16 @@ public final class LeaseSpec {
     @Internal
     public static final class Copies {
         private Copies() {}
+
+        /** Returns a spec that outlasts a longer outage, unless its user has chosen a ttl. It keeps its {@link #paceOf pace}. */
+        public static LeaseSpec withDefaultTtl(LeaseSpec spec, Duration longer) {
+            return spec.values.hasOwnTtl ? spec : spec.with(values -> values.ttl = longer);
+        }
+
+        /** Returns the ttl from which the heartbeat period and the time to stop after {@code atMostFor} follow. */
+        public static Duration paceOf(LeaseSpec spec) {
+            return spec.values.hasOwnTtl ? spec.values.ttl : DEFAULT_TTL;
+        }
 
         /** For one lease of a call that takes several. That call itself sets the minimum hold and the limit, and says how to wait. */
         public static LeaseSpec partOf(LeaseSpec whole, String key) {
@@ -171,7 +183,10 @@ public final class LeaseSpec {
      * if not set.
      */
     public LeaseSpec ttl(Duration ttl) {
-        return with(values -> values.ttl = ttl);
+        return with(values -> {
+            values.ttl = ttl;
+            values.hasOwnTtl = true;
+        });
     }
 
     /**

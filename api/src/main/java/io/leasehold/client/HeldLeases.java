@@ -60,6 +60,7 @@ final class HeldLeases {
         HeldLease lease =
                 new HeldLease(caller.spec, caller.timing, guard, window, clock, keepAlive.newTries(), this::ended);
         lease.localTurns = Objects.requireNonNullElse(caller.localTurns, lease.localTurns);
+        lease.minimumHold = caller.minimumHoldFrom(lease.grantedAt);
         KeyCache.granted(guard.leaseId());
         leases.put(guard.leaseId(), lease);
         piggyback.began(lease);

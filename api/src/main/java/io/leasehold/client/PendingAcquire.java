@@ -9,11 +9,14 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.client.Piggyback.LocalTurns;
+import io.leasehold.internal.FailureDetector;
 import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +32,8 @@ final class PendingAcquire {
 
     /** How long a caller that only tries once waits for the answer. */
     static final Duration ONE_TRY = Duration.ofSeconds(5);
+
+    private static final Duration LEAST_REST_OF_HOLD = Duration.ofSeconds(1);
 
     final LeaseSpec spec;
     final Timing timing;
@@ -51,6 +56,9 @@ final class PendingAcquire {
 
     /** Who had the key when the back end answered last. */
     private volatile @Nullable HeldByOther heldBy;
+
+    /** When the caller began to watch a holder that should have ended; null while it watches none. */
+    private volatile @Nullable Long watchesSince;
 
     /** Why the last try got no answer; null if it got one. */
     private volatile @Nullable RuntimeException failure;
@@ -101,6 +109,18 @@ final class PendingAcquire {
         this.deadline = clock.deadlineAfter(silentHolder.longestStay());
         this.turns = new TurnStatistics(clock);
         this.silentHolder = silentHolder;
+        this.watchesSince = Objects.requireNonNullElseGet(caller.watchesSince, clock::nanoTime);
+    }
+
+    /**
+     * The minimum hold of a grant. It begins when a store that tells ages would have granted the key, or a frequent job would find its own last hold at
+     * each run. A short rest stays, so that other callers who watch see this one.
+     */
+    HeldLease.Span minimumHoldFrom(long grantedAt) {
+        Duration hold = timing.minimumHold();
+        Long since = watchesSince;
+        long mostEarlier = Math.max(0, hold.minus(LEAST_REST_OF_HOLD).toNanos());
+        return new HeldLease.Span(grantedAt - (since == null ? 0 : Math.min(grantedAt - since, mostEarlier)), hold);
     }
 
     boolean waitsOutHolder() {
@@ -185,9 +205,22 @@ final class PendingAcquire {
 
     void refused(HeldByOther by) {
         turns.saw(by.record());
+        if (silentHolder == null) {
+            noteWatch(by.record());
+        }
         heldBy = by;
         failure = null;
         timeouts.set(0);
+    }
+
+    private void noteWatch(LeaseRecord record) {
+        HeldByOther before = heldBy;
+        if (!FailureDetector.isFinishedHold(
+                record, Instant.ofEpochMilli(clock.source().wallMillis()))) {
+            watchesSince = null;
+        } else if (watchesSince == null || (before != null && FailureDetector.showsLife(before.record(), record))) {
+            watchesSince = clock.nanoTime();
+        }
     }
 
     void noAnswer(RuntimeException why) {

@@ -11,8 +11,9 @@ import java.time.Duration;
  * @param ttl rounded up to whole milliseconds
  * @param lockDelay added to the ttl that is published, not to the window
  * @param period between heartbeats
+ * @param pace the ttl, or the usual one if a longer ttl is only to outlast an outage
  */
-record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, Duration minimumHold) {
+record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, Duration minimumHold, Duration pace) {
 
     /** Stands for no limit, and still fits into a count of nanoseconds. */
     static final Duration FOREVER = Duration.ofDays(36_500);
@@ -49,8 +50,9 @@ record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, 
                     + ", the provider's largest ttl");
         }
         requireHoldable(spec.minimumHold(), traits);
-        Duration period = spec.heartbeatPeriod().orElse(part(ttl, 5));
-        Timing timing = new Timing(ttl, spec.lockDelay(), spec.margin(), period, spec.minimumHold());
+        Duration pace = spec.ttl().equals(LeaseSpec.Copies.paceOf(spec)) ? ttl : LeaseSpec.Copies.paceOf(spec);
+        Duration period = spec.heartbeatPeriod().orElse(part(pace, 5));
+        Timing timing = new Timing(ttl, spec.lockDelay(), spec.margin(), period, spec.minimumHold(), pace);
         timing.requireConsistent();
         return timing;
     }
@@ -123,7 +125,7 @@ record Timing(Duration ttl, Duration lockDelay, double margin, Duration period, 
 
     /** How long the key stays closed after a lease has reached this limit, so that its work can stop. */
     Duration graceAfter(Duration limit) {
-        return lockDelay.plusNanos((long) (Durations.min(ttl, limit).toNanos() * margin));
+        return lockDelay.plusNanos((long) (Durations.min(pace, limit).toNanos() * margin));
     }
 
     /** How long one acquire or release may take, with all its round trips, after so many before it have timed out. */

@@ -9,7 +9,7 @@
  * Otherwise a part uses only those below it. They share a package, because they share the mutable state of {@code HeldLease}.
  *
  * <ul>
- *   <li><b>Assembly:</b> {@code EngineBuilder}, {@code Engine}, {@code ClientName}, {@code StoreLimitsLog}, {@code ShutdownHook},
+ *   <li><b>Assembly:</b> {@code EngineBuilder}, {@code Engine}, {@code ClientName}, {@code StoreLimitsLog},
  *       {@code CheckpointHook}.
  *   <li><b>Background work:</b> {@code KeyWatch}, {@code CleanupSchedule}, {@code SweepSchedule}, {@code ScheduledTasks}, {@code Recovery}.
  *   <li><b>Waiting:</b> {@code Waiters}, {@code WaitQueue}, {@code WaitPlan}.

@@ -17,6 +17,7 @@ import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.internal.shutdown.ThreadBound;
+import io.leasehold.internal.text.SharedPhrases;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -298,6 +299,9 @@ public final class MovingClient implements LeaseClient {
         both.retainAll(old.capabilities());
         Map<Capability, String> withdrawn = new HashMap<>(old.withdrawn());
         withdrawn.putAll(next.withdrawn());
+        if (SharedPhrases.usesServerClock(old) != SharedPhrases.usesServerClock(next)) {
+            withdrawn.put(Capability.CLOCK_FREE_EXPIRY, "one of the two stores of the move uses its server's clock");
+        }
         return new ProviderTraits(
                 both,
                 withdrawn,

@@ -70,10 +70,11 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
     }
 
     /**
-     * Tries once. It waits only for a holder that seems to be dead, see {@link LeaseSpec#waitOutDeadHolder}.
+     * Waits for no holder, unless that seems to be dead, see {@link LeaseSpec#waitOutDeadHolder}. If the store is unavailable, it asks again for 30 seconds,
+     * as a {@link io.leasehold.recipe.ScheduledJob} does.
      *
      * @throws LockException if the thread is interrupted
-     * @throws io.leasehold.LeaseUnavailableException if the server does not answer
+     * @throws io.leasehold.LeaseUnavailableException if the server does not answer by then
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
@@ -93,7 +94,8 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
                 .minimumHold(configuration.getLockAtLeastFor())
                 .waitOutDeadHolder();
         try {
-            return client.tryAcquire(hasLimit ? spec.atMostFor(limitOf(configuration)) : spec)
+            return new LockCall(client, hasLimit ? spec.atMostFor(limitOf(configuration)) : spec)
+                    .acquire()
                     .map(lease -> lockOf(configuration, lease));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -94,6 +94,15 @@ class CronOutageTest {
         }
     }
 
+    static class WithTwoCrons {
+        @Scheduled(cron = NIGHTLY, zone = "UTC")
+        @Scheduled(cron = "0 2 1 * * *", zone = "GMT+1")
+        @Leased("report")
+        void report() {
+            RUNS.add("report");
+        }
+    }
+
     static class EachTenSeconds {
         @Scheduled(cron = "*/10 * * * * *", zone = "UTC")
         @Leased("report")
@@ -164,7 +173,7 @@ class CronOutageTest {
     void aRunHappensOnceWhenTheStoreIsBack(Class<?> job) {
         Instance one = start(job);
         Instance two = start(job);
-        outage = Duration.ofSeconds(29);
+        outage = Duration.ofSeconds(179);
         store.cut(Fault.REFUSE);
         fire(one);
         fire(two);
@@ -186,8 +195,8 @@ class CronOutageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 30", "20, 30", "30, 30", "45, 45"})
-    void theRepeatsEndThirtySecondsAfterTheScheduledTime(int late, int end) {
+    @CsvSource({"0, 180", "20, 180", "180, 180", "195, 195"})
+    void theRepeatsEndThreeMinutesAfterTheScheduledTime(int late, int end) {
         Instance instance = start(Nightly.class);
         clock.advance(Duration.ofSeconds(late));
         store.cut(Fault.REFUSE);
@@ -202,6 +211,14 @@ class CronOutageTest {
         store.cut(Fault.REFUSE);
         assertThatThrownBy(() -> fire(instance)).isInstanceOf(LeaseUnavailableException.class);
         assertThat(sinceMidnight()).hasSeconds(5);
+    }
+
+    @Test
+    void withSeveralCronsTheNextRunOfAnyOfThemCounts() {
+        Instance instance = start(WithTwoCrons.class);
+        store.cut(Fault.REFUSE);
+        assertThatThrownBy(() -> fire(instance)).isInstanceOf(LeaseUnavailableException.class);
+        assertThat(sinceMidnight()).hasSeconds(60);
     }
 
     @Test

@@ -33,6 +33,10 @@ final class Instance implements AutoCloseable {
         return new Instance(client, context -> {}, beans);
     }
 
+    static Instance of(LeaseClient client, Consumer<AnnotationConfigApplicationContext> more, Class<?>... beans) {
+        return new Instance(client, more, beans);
+    }
+
     static Instance of(String backEnd, Class<?>... beans) {
         return of(backEnd, context -> {}, beans);
     }

@@ -37,10 +37,16 @@ class ManualScheduler extends ConcurrentTaskScheduler {
 
     /** Runs each task with a trigger for its first firing after that time. */
     public void fireAfter(Instant time) {
-        triggered.forEach((task, trigger) -> {
-            trigger.nextExecution(new SimpleTriggerContext(Clock.fixed(time, ZoneOffset.UTC)));
-            task.run();
-        });
+        triggered.keySet().forEach(task -> fire(task, time));
+    }
+
+    public void fireFirstAfter(Instant time) {
+        fire(triggered.keySet().iterator().next(), time);
+    }
+
+    private void fire(Runnable task, Instant time) {
+        triggered.get(task).nextExecution(new SimpleTriggerContext(Clock.fixed(time, ZoneOffset.UTC)));
+        task.run();
     }
 
     public void runPeriodic() {

@@ -7,8 +7,11 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.spring.LeaseSkippedEvent.Reason;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -134,7 +137,12 @@ class SchedulesTest {
     @Test
     void aRunDoesNotKeepTheKeyUntilTheFiringOfAnotherSchedule() throws InterruptedException {
         start(TwoSchedules.class);
-        instances.get(0).bean(ManualScheduler.class).fireAfter(Instant.now());
+        Instant due = LocalDate.now(ZoneId.systemDefault())
+                .atTime(2, 0)
+                .atZone(ZoneId.systemDefault())
+                .toInstant();
+        instances.get(0).bean(LeasedPostProcessor.class).setClock(Clock.fixed(due, ZoneId.systemDefault()));
+        instances.get(0).bean(ManualScheduler.class).fireFirstAfter(due.minusSeconds(1));
         assertThat(RUNS).isNotEmpty();
         assertThat(instances.get(0).bean(LeaseClient.class).inspect("two").orElseThrow())
                 .matches(record -> !record.attributes().containsKey(LeaseSpec.MINIMUM_HOLD)

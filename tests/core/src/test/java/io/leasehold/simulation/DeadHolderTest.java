@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
@@ -14,6 +15,7 @@ import io.leasehold.recipe.SimulatedRecipes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -133,6 +135,46 @@ class DeadHolderTest {
             dieHolding(client -> client.acquire(SPEC, Duration.ZERO));
             requireRefusedAtOnce(() -> newClient().acquire(SPEC.minimumHold(Duration.ofSeconds(5)), Duration.ZERO));
             requireRefusedAtOnce(() -> recipes.start().client.acquire(SPEC, Duration.ZERO));
+        });
+    }
+
+    /** Each run is a new process that ends with its work, as under cron. */
+    @ParameterizedTest
+    @CsvSource({"22, 0", "22, 20", "10, 0", "29, 0"})
+    void r17_2_aFrequentJobSkipsNoRunAlthoughItWatchesItsLastHold(int hold, int maxWait) {
+        play(() -> {
+            double start = world.time.now();
+            for (int run = 0; run < 4; run++) {
+                world.time.pass(Math.max(0, start + 30 * run - world.time.now()));
+                Participant process = processAheadBy(0);
+                process.client
+                        .acquire(SPEC.minimumHold(Duration.ofSeconds(hold)), Duration.ofSeconds(maxWait))
+                        .close();
+                process.node.crash();
+                assertThat(world.time.now() - start).isLessThan(30 * run + TTL + 1);
+                requireRefusedAtOnce(
+                        () -> newClient().acquire(SPEC.minimumHold(Duration.ofSeconds(hold)), Duration.ZERO));
+                assertThat(newClient().inspect(World.KEY).orElseThrow().ttl().toMillis() / 1_000.0)
+                        .isLessThan(Math.max(1, start + 30 * run + hold - world.time.now()) + 0.5);
+            }
+        });
+    }
+
+    @Test
+    void r17_2_aLateHostThatWatchesTheSameHoldDoesNotRepeatTheRun() {
+        play(() -> {
+            LeaseSpec job = SPEC.minimumHold(Duration.ofSeconds(10));
+            dieHolding(client -> {
+                client.acquire(job, Duration.ZERO).close();
+                return () -> {};
+            });
+            CompletableFuture<Void> early =
+                    newClient().acquireAsync(job, Duration.ZERO).thenAccept(Lease::close);
+            world.time.pass(8);
+            assertThatThrownBy(() -> newClient().acquire(job, Duration.ZERO))
+                    .isInstanceOf(LeaseHeldByOtherException.class);
+            world.time.pass(1);
+            assertThat(early).isCompleted();
         });
     }
 

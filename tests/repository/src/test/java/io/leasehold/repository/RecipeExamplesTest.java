@@ -1,7 +1,6 @@
 package io.leasehold.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
@@ -9,15 +8,11 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
-import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
-import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recipe.LeaderElection;
 import io.leasehold.recipe.LeaseGroup;
 import io.leasehold.recipe.Partitions;
 import io.leasehold.recipe.ScheduledJob;
-import io.leasehold.testing.FlakyProvider.Fault;
-import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.ScriptedProvider;
 import java.time.Instant;
 import java.util.List;
@@ -69,32 +64,6 @@ class RecipeExamplesTest {
         onSchedule(scheduledTime);
         onSchedule(scheduledTime);
         assertThat(done).containsExactly("hourly-report");
-    }
-
-    Optional<Lease> acquireThroughOutage(Instant scheduledTime) throws InterruptedException {
-        Instant giveUpAt = scheduledTime.plusSeconds(30);
-        while (true) {
-            try {
-                return report.tryAcquire(scheduledTime);
-            } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
-                if (Instant.now().isAfter(giveUpAt)) {
-                    throw e;
-                }
-                Thread.sleep(500);
-            }
-        }
-    }
-
-    @Test
-    void aRunSurvivesARefusalAndALostAnswer() throws InterruptedException {
-        Instant scheduledTime = Instant.now();
-        store.next(Verb.INSPECT, Fault.REFUSE).next(Verb.ACQUIRE, Fault.DROP_ANSWER);
-        acquireThroughOutage(scheduledTime).orElseThrow().close();
-        assertThat(acquireThroughOutage(scheduledTime)).isEmpty();
-        store.cut(Fault.REFUSE);
-        assertThatThrownBy(() -> acquireThroughOutage(scheduledTime.minusSeconds(31)))
-                .isInstanceOf(LeaseUnavailableException.class);
-        store.heal();
     }
 
     LeaderElection consumeOnTheLeader() {

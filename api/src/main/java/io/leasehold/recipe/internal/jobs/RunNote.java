@@ -56,7 +56,7 @@ public record RunNote(Map<String, String> attributes, long generation, long read
     }
 
     /** When the noted run began, by the clock of its scheduler. */
-    static Optional<Instant> beginIn(Map<String, String> attributes) {
+    public static Optional<Instant> beginIn(Map<String, String> attributes) {
         return Optional.ofNullable(attributes.get(CALL))
                 .filter(call -> call.matches("[0-9]{1,15} .*"))
                 .map(call -> Instant.ofEpochMilli(Long.parseLong(call.substring(0, call.indexOf(' ')))));

@@ -80,8 +80,9 @@ public class LeaseholdAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LeaseSpecs leaseSpecs(LeaseholdProperties properties) {
-        return properties::spec;
+    LeaseSpecs leaseSpecs(LeaseholdProperties properties, Environment environment) {
+        boolean isTtlSet = DurationBinding.read(environment, "leasehold.ttl").isPresent();
+        return key -> properties.spec(key, isTtlSet);
     }
 
     /** The application starts although the server cannot be reached. */

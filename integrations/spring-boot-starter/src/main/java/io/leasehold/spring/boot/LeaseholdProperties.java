@@ -91,8 +91,9 @@ public record LeaseholdProperties(
                 + ", leases=" + leases + ", atMostFor=" + atMostFor + ", gateTimeout=" + gateTimeout + "]";
     }
 
-    LeaseSpec spec(String key) {
-        LeaseSpec spec = LeaseSpec.of(key).ttl(ttl);
+    /** A rare cron job gets a longer ttl, unless one is set. */
+    LeaseSpec spec(String key, boolean isTtlSet) {
+        LeaseSpec spec = isTtlSet ? LeaseSpec.of(key).ttl(ttl) : LeaseSpec.of(key);
         KeyProperties own = leases.get(key);
         if (own != null && own.ttl() != null) {
             spec = spec.ttl(own.ttl());

@@ -1,17 +1,17 @@
-package io.leasehold.client;
+package io.leasehold.internal.shutdown;
 
 import io.leasehold.LeaseClient;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs a task when the JVM shuts down, unless it was closed before. */
-final class ShutdownHook implements AutoCloseable {
+public final class ShutdownHook implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseClient.class);
 
     private final Thread thread;
 
-    ShutdownHook(Runnable task) {
+    public ShutdownHook(Runnable task) {
         thread = new Thread(task, "leasehold-shutdown");
         Runtime.getRuntime().addShutdownHook(thread);
     }

@@ -1,0 +1,116 @@
+package io.leasehold.shedlock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.Capability;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderTraits;
+import io.leasehold.testing.FlakyProvider.Fault;
+import io.leasehold.testing.FlakyProvider.Verb;
+import io.leasehold.testing.ManualClock;
+import io.leasehold.testing.ScriptedProvider;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The store is away when a job is due. Virtual time passes only while a call pauses. */
+class OutageTest {
+
+    private static final Duration HOLD = Duration.ofSeconds(2);
+
+    private final ManualClock clock = new ManualClock();
+    private final ScriptedProvider store =
+            new ScriptedProvider(clock, ProviderTraits.of(Duration.ofMillis(50), Capability.SURVIVES_RESTART));
+    private final LeaseClient one = open();
+    private final LeaseClient two = open();
+    private long healsAt = Long.MAX_VALUE;
+    private Runnable afterPause = () -> {};
+
+    private LeaseClient open() {
+        LeaseClient real = LeaseClient.builder()
+                .provider(store)
+                .clock(clock)
+                .requestExecutor(Runnable::run)
+                .open();
+        return (LeaseClient) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {LeaseClient.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals("schedule")
+                                ? pause((Duration) arguments[1])
+                                : method.invoke(real, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+
+    private CompletableFuture<Void> pause(Duration length) {
+        clock.advance(length);
+        if (clock.wallMillis() >= healsAt) {
+            store.heal();
+        }
+        afterPause.run();
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @AfterEach
+    void close() {
+        store.heal();
+        one.close();
+        two.close();
+    }
+
+    private void cutFor(int seconds) {
+        store.cut(Fault.REFUSE);
+        healsAt = clock.wallMillis() + 1_000L * seconds;
+    }
+
+    private static boolean runs(LeaseClient client) {
+        Optional<SimpleLock> lock = new LeaseholdLockProvider(client)
+                .lock(new LockConfiguration(Instant.now(), "report", Duration.ofMinutes(10), HOLD));
+        lock.ifPresent(SimpleLock::unlock);
+        return lock.isPresent();
+    }
+
+    @Test
+    void theRunWaitsForTheStore() {
+        assertThat(runs(two)).as("the last run").isTrue();
+        clock.advance(Duration.ofMinutes(1));
+        cutFor(29);
+        assertThat(runs(one)).isTrue();
+        assertThat(runs(two)).isFalse();
+    }
+
+    @Test
+    void itGivesUpAfterThirtySeconds() {
+        long start = clock.wallMillis();
+        cutFor(31);
+        assertThatThrownBy(() -> runs(one)).isInstanceOf(LeaseUnavailableException.class);
+        assertThat(clock.wallMillis() - start).isEqualTo(30_000);
+    }
+
+    @Test
+    void aRunThatBeganJustBeforeTheOutageIsNotRepeatedAfterItsHold() {
+        assertThat(runs(two)).isTrue();
+        clock.advance(Duration.ofSeconds(1));
+        cutFor(20);
+        afterPause = () -> clock.advance(Duration.ofSeconds(5));
+        assertThat(runs(one)).isFalse();
+    }
+
+    @Test
+    void aGrantWhoseAnswerWasLostIsStillTheRun() {
+        store.next(Verb.ACQUIRE, Fault.DROP_ANSWER);
+        assertThat(runs(one)).isTrue();
+        assertThat(runs(two)).isFalse();
+    }
+}
