@@ -24,11 +24,11 @@ class Payments {
 
     @Post("/payments")
     @ExecuteOn(TaskExecutors.BLOCKING)
-    void pay(long orderId, @QueryValue long cents) throws InterruptedException {
+    void pay(long orderId, @QueryValue long cents) throws Exception {
         LeaseSpec order = LeaseSpec.of("order/" + orderId).shortLived();
         Duration maxWait = Duration.ofSeconds(10);
         try (Lease lease = leases.acquire(order, maxWait)) {
-            till.book(orderId, cents); // is @Transactional, and makes the first read
+            till.book(orderId, cents, lease.fence()); // is @Transactional, and makes the first read
         }
     }
 }

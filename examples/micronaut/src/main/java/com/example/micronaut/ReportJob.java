@@ -20,7 +20,9 @@ class ReportJob {
     private boolean isStopping;
 
     ReportJob(LeaseClient leases) {
-        Duration ttl = Duration.ofSeconds(3); // shorter than the schedule, so that a crash does not cost the next run
+        // shorter than the schedule, so that a crash does not cost the next run. A nightly job takes
+        // Duration.ofMinutes(3)
+        Duration ttl = Duration.ofSeconds(3);
         job = ScheduledJob.of(leases, LeaseSpec.of("report").ttl(ttl));
     }
 

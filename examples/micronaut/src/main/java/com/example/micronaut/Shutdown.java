@@ -11,13 +11,16 @@ import java.time.Duration;
 class Shutdown {
 
     private final LeaseClient leases;
+    private final Dispatcher dispatcher;
 
-    Shutdown(LeaseClient leases) {
+    Shutdown(LeaseClient leases, Dispatcher dispatcher) {
         this.leases = leases;
+        this.dispatcher = dispatcher;
     }
 
     @EventListener
     void awaitHolders(ShutdownEvent shutdown) throws InterruptedException {
+        dispatcher.stop();
         Duration maxWait = Duration.ofSeconds(15); // a request's wait for its key, and its work
         long start = leases.clock().nanoTime();
         while (!leases.held().isEmpty() && leases.clock().nanoTime() - start < maxWait.toNanos()) {

@@ -146,6 +146,25 @@ class TwoInstancesTest {
         }
     }
 
+    /** The gate's row stands for a successor that has come while the holder was paused. */
+    @Test
+    void micronautRefusesALateWriterAndHandsItsLeadershipOver() throws Exception {
+        int first = start(MICRONAUT);
+        Line leader = await("dispatching with");
+        start(MICRONAUT);
+        Awaitility.await().atMost(1, TimeUnit.MINUTES).ignoreExceptions().until(() -> pay(first, PAY).get() == 200);
+
+        try (Connection console = DriverManager.getConnection(database.uri());
+                Statement sql = console.createStatement()) {
+            assertThat(sql.executeUpdate("update leasehold_gate set term = term + 1")).isOne();
+            assertThat(pay(first, PAY).get()).isEqualTo(500);
+            assertThat(paid(sql)).as("the order's sum").isOne();
+        }
+
+        leader.process().toHandle().destroy();
+        assertThat(await("dispatching with").process()).isNotSameAs(leader.process());
+    }
+
     private static long paid(Statement sql) throws SQLException {
         return query(sql, "select paid from orders where id = 1");
     }
