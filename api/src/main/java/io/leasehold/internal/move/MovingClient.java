@@ -56,6 +56,11 @@ public final class MovingClient implements LeaseClient {
     private final Optional<ExecutorService> ownThreads;
     private final Set<MovingWatch> watches = ConcurrentHashMap.newKeySet();
 
+    /** The tasks that have not begun. The new store's client would end them only after the old one has waited for the application. */
+    private final Set<CompletableFuture<Void>> scheduled = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean isClosing;
+
     private MovingClient(
             Function<Runnable, Store> old,
             String address,
@@ -184,7 +189,7 @@ public final class MovingClient implements LeaseClient {
     }
 
     private void followMove() {
-        if (stores.next.client().isClosed()) {
+        if (isClosed()) {
             return;
         }
         watches.forEach(MovingWatch::follow);
@@ -284,7 +289,36 @@ public final class MovingClient implements LeaseClient {
 
     @Override
     public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
-        return stores.next.client().schedule(task, delay);
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        scheduled.add(result);
+        CompletableFuture<Void> timer = stores.next
+                .client()
+                .schedule(
+                        () -> {
+                            if (scheduled.remove(result)) {
+                                task.run();
+                            }
+                        },
+                        delay);
+        CompletableFuture<Void> unused = timer.whenComplete((done, error) -> {
+            boolean isFirst = error == null ? result.complete(null) : result.completeExceptionally(error);
+        });
+        unused = result.whenComplete((done, error) -> {
+            scheduled.remove(result);
+            timer.cancel(false);
+        });
+        if (isClosing) {
+            endScheduled();
+        }
+        return result;
+    }
+
+    private void endScheduled() {
+        for (CompletableFuture<Void> task : scheduled) {
+            if (scheduled.remove(task)) {
+                task.completeExceptionally(new IllegalStateException("the client is closed"));
+            }
+        }
     }
 
     /** Until the switch, what both stores keep. */
@@ -336,11 +370,13 @@ public final class MovingClient implements LeaseClient {
 
     @Override
     public boolean isClosed() {
-        return stores.next.client().isClosed();
+        return isClosing || stores.next.client().isClosed();
     }
 
     @Override
     public void close() {
+        isClosing = true;
+        endScheduled();
         List<MovingLease> open = leases.all();
         open.forEach(lease -> {
             boolean unused = lease.resign();

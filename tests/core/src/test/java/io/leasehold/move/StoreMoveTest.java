@@ -145,6 +145,25 @@ class StoreMoveTest {
     }
 
     @Test
+    void workThatWatchesTheClientEndsWhileItClosesAndFreesItsKey() throws Exception {
+        there.begin();
+        LeaseClient moving = both(first, second);
+        Lease atWork = moving.acquireAsync(LeaseSpec.of("at-work"), WAIT).get();
+        CompletableFuture<Boolean> sawTheClose = moving.schedule(() -> {}, Duration.ofDays(1))
+                .handleAsync((done, error) -> {
+                    boolean isClosed = moving.isClosed();
+                    atWork.close();
+                    return isClosed;
+                });
+        moving.close();
+        assertThat(sawTheClose.get()).isTrue();
+        for (FlakyProvider store : List.of(first, second)) {
+            assertThat(only(store).inspect(atWork.key()).orElseThrow().namesLease())
+                    .isFalse();
+        }
+    }
+
+    @Test
     void tokensGrowThereAndBackAndALeaseOutlastsTheSwitch() throws Exception {
         FencingGate gate = FencingGate.inMemory();
         LeaseSpec orders = spec("orders");
