@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -91,7 +92,9 @@ final class Import {
                             () -> admin.publishTerm(entry.key(), Math.max(term, entry.minTerm()), TIMEOUT)));
                 }
                 for (Future<?> answer : batch) {
-                    await(answer, progress);
+                    if (answerOf(answer, progress::clear).isPresent()) {
+                        imported++;
+                    }
                 }
                 progress.add(batch.size());
             }
@@ -100,16 +103,17 @@ final class Import {
         }
     }
 
-    private void await(Future<?> answer, Progress progress) throws InterruptedException {
+    /** Empty if the record is damaged. */
+    private <T> Optional<T> answerOf(Future<T> answer, Runnable beforeMessage) throws InterruptedException {
         try {
-            answer.get();
-            imported++;
+            return Optional.of(answer.get());
         } catch (ExecutionException e) {
             if (!(e.getCause() instanceof InvalidLeaseRecordException damage)) {
                 throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
             }
-            progress.clear();
+            beforeMessage.run();
             name(damage);
+            return Optional.empty();
         }
     }
 
@@ -130,12 +134,23 @@ final class Import {
     }
 
     private void restoreAll(List<MinimumHold> holds) throws InterruptedException {
-        for (MinimumHold hold : holds) {
-            try {
-                hold.restore(client, TIMEOUT);
-            } catch (InvalidLeaseRecordException damage) {
-                name(damage);
+        ExecutorService threads = Executors.newFixedThreadPool(THREADS, DaemonThreads.named("leasehold-import"));
+        try {
+            List<Future<Boolean>> answers = holds.stream()
+                    .map(hold -> threads.submit(() -> hold.restore(client, Duration.ZERO)))
+                    .toList();
+            for (int i = 0; i < holds.size(); i++) {
+                String key = holds.get(i).key();
+                if (answerOf(answers.get(i), () -> {}).equals(Optional.of(false))) {
+                    console.tell(
+                            "the minimum hold or last run of '" + key
+                                    + "' is not restored, because the store has a lease of that key."
+                                    + " Repeat the import when that has ended",
+                            Map.of("warning", "HoldNotRestored", "key", key));
+                }
             }
+        } finally {
+            threads.shutdownNow();
         }
     }
 

@@ -14,6 +14,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.cli.Invocation;
 import io.leasehold.move.StoreMove;
+import io.leasehold.recipe.ScheduledJob;
 import io.leasehold.testing.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,6 +151,38 @@ class BackupTest {
                             .values())
                     .hasSize(3)
                     .allMatch(record -> record.generation() == 0);
+        }
+    }
+
+    @Test
+    void aScheduledRunStaysDoneAfterItsHoldHasEnded() throws Exception {
+        Instant due = Instant.now();
+        try (LeaseClient old = LeaseClient.open(uri("old"))) {
+            Lease run =
+                    ScheduledJob.of(old, LeaseSpec.of("report")).tryAcquire(due).orElseThrow();
+            run.holdAtLeastFor(Duration.ZERO);
+            run.close();
+        }
+        export("old");
+        assertThat(restore(fileOf("old"), "new", 2).exitCode()).isZero();
+        try (LeaseClient next = LeaseClient.open(uri("new"))) {
+            ScheduledJob job = ScheduledJob.of(next, LeaseSpec.of("report"));
+            assertThat(job.tryAcquire(due)).isEmpty();
+            Lease later = job.tryAcquire(due.plusSeconds(5)).orElseThrow();
+            later.holdAtLeastFor(Duration.ZERO);
+            later.close();
+            assertThat(restore(fileOf("old"), "new", 2).exitCode()).isZero();
+            assertThat(job.tryAcquire(due.plusSeconds(5))).isEmpty();
+        }
+    }
+
+    @Test
+    void aHoldThatALeaseKeepsOutIsNamed() throws Exception {
+        runDaily("invoices", Duration.ZERO);
+        export("old");
+        try (LeaseClient next = LeaseClient.open(uri("new"));
+                Lease running = next.acquire(LeaseSpec.of("invoices").ttl(Duration.ofHours(1)))) {
+            assertThat(restore(fileOf("old"), "new", 2).err()).contains("'invoices' is not restored", "Repeat");
         }
     }
 
