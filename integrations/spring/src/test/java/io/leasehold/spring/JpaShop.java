@@ -20,6 +20,8 @@ import javax.sql.DataSource;
 import org.hibernate.SessionFactory;
 import org.hibernate.annotations.DynamicUpdate;
 import org.hibernate.annotations.Formula;
+import org.hibernate.annotations.NotFound;
+import org.hibernate.annotations.NotFoundAction;
 import org.hibernate.stat.Statistics;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -104,6 +106,10 @@ final class JpaShop implements AutoCloseable {
 
         @Embedded
         Lottery lottery;
+
+        @ManyToOne
+        @NotFound(action = NotFoundAction.IGNORE)
+        Customer buyer;
     }
 
     @Embeddable

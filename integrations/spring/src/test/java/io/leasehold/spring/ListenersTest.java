@@ -21,17 +21,16 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.commons.logging.impl.NoOpLog;
 import org.apache.qpid.protonj2.client.Delivery;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.client.annotation.AmqpListener;
 import org.springframework.amqp.client.listener.ProtonDeliveryListener;
 import org.springframework.amqp.rabbit.annotation.RabbitHandler;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
-import org.springframework.amqp.rabbit.listener.support.ContainerUtils;
 import org.springframework.beans.BeanUtils;
 import org.springframework.context.event.EventListener;
 import org.springframework.data.redis.stream.StreamListener;
@@ -400,7 +399,7 @@ class ListenersTest {
     }
 
     private static boolean isRequeued(CompletableFuture<Object> call) {
-        return ContainerUtils.shouldRequeue(false, catchThrowable(call::join), new NoOpLog());
+        return catchThrowable(call::join).getCause() instanceof ImmediateRequeueAmqpException;
     }
 
     @Test

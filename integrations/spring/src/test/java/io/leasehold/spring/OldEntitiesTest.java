@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.spring.JpaShop.Bill;
 import io.leasehold.spring.JpaShop.Caller;
@@ -30,8 +31,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** A request has an entity, and then a leased method changes it. The drill in {@code tests/consumers} does the same on real servers. */
 class OldEntitiesTest {
@@ -51,6 +54,11 @@ class OldEntitiesTest {
         @Leased("bill")
         @Transactional
         public void pay(Runnable work) {
+            work.run();
+        }
+
+        @Leased("parcel")
+        public void ship(Runnable work) {
             work.run();
         }
     }
@@ -155,6 +163,47 @@ class OldEntitiesTest {
             till.pay(method);
         });
         return SHOP.statistics().getPrepareStatementCount();
+    }
+
+    @Test
+    void anEmptyReferenceThatHibernateJoinsHidesNoChange() {
+        createRoundedPrice(SHOP);
+        SHOP.as(Caller.OPEN_IN_VIEW, () -> {
+            Price price = SHOP.entities.find(Price.class, 0L);
+            SHOP.elsewhere.execute("update Price set sales = 10");
+            assertThatThrownBy(() -> till.pay(() -> price.sales++)).hasMessageContaining("Price.sales");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10})
+    void theHoldersOwnWriteInAnotherTransactionIsNoChangeAndHidesNone(int paidElsewhere) {
+        TransactionTemplate inner = new TransactionTemplate(SHOP.transactions);
+        inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        Throwable refusal = catchThrowable(() -> SHOP.as(Caller.OPEN_IN_VIEW, () -> {
+            Bill bill = SHOP.bill(1);
+            SHOP.elsewhere.execute("update Bill set paid = " + paidElsewhere);
+            till.pay(() -> {
+                inner.executeWithoutResult(status -> SHOP.bill(1).state = "begun");
+                bill.state = "done";
+            });
+        }));
+        assertThat(refusal instanceof OptimisticLockingFailureException).isEqualTo(paidElsewhere > 0);
+        assertThat(paid()).isEqualTo(paidElsewhere);
+    }
+
+    @Test
+    void anEntityIsOldOnlyForTheLeasesThatCameAfterIt() {
+        SHOP.as(
+                Caller.OPEN_IN_VIEW,
+                () -> till.ship(() -> {
+                    Bill bill = SHOP.bill(1);
+                    SHOP.elsewhere.execute("update Bill set state = 'claimed'");
+                    till.pay(() -> {});
+                    SHOP.as(Caller.TRANSACTION, () -> bill.state = "done");
+                }));
+        assertThat(SHOP.number("select count(*) from Bill where state = 'done'"))
+                .isOne();
     }
 
     @Test

@@ -275,6 +275,64 @@ class SelfCallsTest {
         }
     }
 
+    static class FinalCaller extends Till {
+        @Override
+        public final void run() {
+            pay(1);
+        }
+    }
+
+    abstract static class Template extends Till {
+        @Override
+        @Leased("order/1")
+        public void run() {
+            hook();
+        }
+
+        abstract void hook();
+    }
+
+    static class Hook extends Template {
+        @Override
+        void hook() {
+            pay(1);
+        }
+    }
+
+    static class Anonymous extends Till {
+        @Override
+        @Leased("order/1")
+        public void run() {
+            new Object() {
+                void step() {
+                    help();
+                }
+            }.step();
+        }
+
+        void help() {
+            pay(1);
+        }
+    }
+
+    static class OwnLock extends Till {
+        @Autowired
+        @Lazy
+        Locks locks;
+
+        @Override
+        public void run() {
+            locks.with(() -> pay(1));
+        }
+    }
+
+    static class Locks {
+        @Leased("order/1")
+        void with(Runnable work) {
+            work.run();
+        }
+    }
+
     @BeforeEach
     void forgetPayments() {
         KEYS.clear();
@@ -293,10 +351,14 @@ class SelfCallsTest {
                 SelfGetter.class,
                 Generic.class,
                 Recursive.class,
-                ByHand.class
+                ByHand.class,
+                FinalCaller.class,
+                Hook.class,
+                Anonymous.class,
+                OwnLock.class
             })
     void aRightBeanStartsAndHasItsLease(Class<? extends Runnable> bean) {
-        try (Instance instance = Instance.of(UUID.randomUUID().toString(), bean)) {
+        try (Instance instance = Instance.of(UUID.randomUUID().toString(), bean, Locks.class)) {
             instance.bean(bean).run();
         }
         assertThat(KEYS).containsExactly("order/1");

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -26,6 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.web.bind.annotation.PostMapping;
 import reactor.core.publisher.Mono;
@@ -50,6 +53,7 @@ class VoidCallsTest {
                     LeaseSpecs.class, () -> key -> LeaseSpec.of(key).minimumHold(holdOfSpecs)),
             Skips.class,
             Orders.class,
+            Requests.class,
             ThreadPoolTaskScheduler.class);
 
     private final Orders orders = instance.bean(Orders.class);
@@ -115,6 +119,21 @@ class VoidCallsTest {
     void aThreadOfReactorIsNoScheduler() {
         Mono<?> call = Mono.fromRunnable(() -> orders.ship(1)).subscribeOn(Schedulers.boundedElastic());
         assertThatThrownBy(call::block).isInstanceOf(LeaseHeldByOtherException.class);
+    }
+
+    @EnableAsync
+    static class Requests {
+        @Async
+        CompletableFuture<Void> handle(Runnable work) {
+            work.run();
+            return CompletableFuture.completedFuture(null);
+        }
+    }
+
+    @Test
+    void norIsAnAsyncMethodThatRunsInThePoolOfOne() {
+        assertThatThrownBy(instance.bean(Requests.class).handle(() -> orders.ship(1))::join)
+                .hasCauseInstanceOf(LeaseHeldByOtherException.class);
     }
 
     @Test

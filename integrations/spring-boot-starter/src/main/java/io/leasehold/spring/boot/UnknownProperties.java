@@ -11,6 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -48,7 +50,8 @@ final class UnknownProperties {
                 boolean hasVariables = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
                 names.stream()
                         .filter(OURS::isAncestorOf)
-                        .forEach(name -> describe(name, hasVariables).ifPresent(unknown::add));
+                        .forEach(name ->
+                                describe(name, hasVariables, environment).ifPresent(unknown::add));
             }
         }
         if (!unknown.isEmpty()) {
@@ -65,7 +68,8 @@ final class UnknownProperties {
         }
     }
 
-    private static Optional<String> describe(ConfigurationPropertyName name, boolean isVariable) {
+    private static Optional<String> describe(
+            ConfigurationPropertyName name, boolean isVariable, Environment environment) {
         String uniform = IntStream.range(1, name.getNumberOfElements())
                 .mapToObj(i -> name.getElement(i, ConfigurationPropertyName.Form.UNIFORM)
                         .replace('.', '_'))
@@ -80,7 +84,18 @@ final class UnknownProperties {
         if (isVariable && (distance != 1 || uniform.matches(".*\\.\\d+"))) {
             return Optional.empty();
         }
+        if (distance <= TYPO && isPassedOn(name, nearest, environment)) {
+            return Optional.empty();
+        }
         return Optional.of(name + (distance <= TYPO ? SUGGESTION + nearest + "?)" : ""));
+    }
+
+    /** Whether the known property has that value anyway, as with <code>leasehold.uri=${LEASEHOLD_URL}</code>. */
+    private static boolean isPassedOn(ConfigurationPropertyName unknown, String known, Environment environment) {
+        Binder binder = Binder.get(environment);
+        String value = binder.bind(unknown, Bindable.of(String.class)).orElse("");
+        return !value.isEmpty()
+                && binder.bind("leasehold." + known, String.class).orElse("").contains(value);
     }
 
     /** Levenshtein's distance, without dots and dashes. */

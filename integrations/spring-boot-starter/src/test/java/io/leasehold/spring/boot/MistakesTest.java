@@ -209,6 +209,17 @@ class MistakesTest {
         assertThat(log.getAll()).doesNotContain("hunter2");
     }
 
+    @Test
+    void aPlaceholderMayReadAVariableThatLooksMisspelt() {
+        application
+                .withInitializer(context -> context.getEnvironment()
+                        .getPropertySources()
+                        .addFirst(new SystemEnvironmentPropertySource(
+                                "systemEnvironment", Map.of("LEASEHOLD_URL", "local:passed-on"))))
+                .withPropertyValues("leasehold.uri=${LEASEHOLD_URL}", "leasehold.strict=true")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
     static class Prices {
         @Scheduled(fixedRate = 60_000)
         @Leased(value = "prices", atLeastFor = "${hold:}")

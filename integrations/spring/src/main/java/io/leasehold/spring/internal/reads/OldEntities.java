@@ -1,15 +1,22 @@
 package io.leasehold.spring.internal.reads;
 
+import io.leasehold.Lease;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import jakarta.persistence.EntityManagerFactory;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hibernate.StaleStateException;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
@@ -35,14 +42,29 @@ import org.springframework.util.ClassUtils;
 @NullMarked
 final class OldEntities implements PreInsertEventListener, PreUpdateEventListener {
 
-    /** The first leased method that each copy has met. */
-    private final Map<Object[], Method> oldCopies = Collections.synchronizedMap(new WeakHashMap<>());
+    /** The mark of each lease that has met an entity or a snapshot. */
+    private final Map<Lease, Mark> marks = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** The oldest lease that each copy has met, of those that the thread had at its last new lease. */
+    private final Map<Object[], Mark> oldCopies = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The sessions whose transaction reads a snapshot from before a lease, so that even a new copy is old. */
-    private final Map<Object, Method> oldSnapshots = Collections.synchronizedMap(new WeakHashMap<>());
+    private final Map<Object, Mark> oldSnapshots = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The copies that may not come from a read. The database may have rounded or completed their values. */
     private final Set<Object[]> written = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    /** Stands for one lease. */
+    private static final class Mark {
+        private final Method method;
+
+        /** Each row that the holder has updated, as it was before. So its own write in another transaction counts as no change. */
+        private final Map<List<Object>, Object[]> beforeOwnUpdates = new ConcurrentHashMap<>();
+
+        private Mark(Method method) {
+            this.method = method;
+        }
+    }
 
     private OldEntities() {}
 
@@ -95,15 +117,20 @@ final class OldEntities implements PreInsertEventListener, PreUpdateEventListene
 
     private void mark(HibernateSession session, Method method) {
         List<Object[]> copies = session.copies(HibernateSession::mayBeOutdated);
-        synchronized (oldCopies) {
-            copies.forEach(copy -> oldCopies.putIfAbsent(copy, method));
+        Supplier<Mark> own = () -> marks.computeIfAbsent(LeaseScope.current().orElseThrow(), lease -> new Mark(method));
+        if (!copies.isEmpty()) {
+            Mark mark = own.get();
+            Set<Mark> living = marksOfThread();
+            synchronized (oldCopies) {
+                copies.forEach(copy -> oldCopies.merge(copy, mark, (old, next) -> living.contains(old) ? old : next));
+            }
         }
         if (TransactionSynchronizationManager.isSynchronizationActive()
                 && !oldSnapshots.containsKey(session.session())
                 && session.connectionOfTransaction()
                         .filter(SnapshotWarning::isKnownToReadSnapshot)
                         .isPresent()) {
-            oldSnapshots.put(session.session(), method);
+            oldSnapshots.put(session.session(), own.get());
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {
@@ -122,33 +149,47 @@ final class OldEntities implements PreInsertEventListener, PreUpdateEventListene
     @Override
     public boolean onPreUpdate(PreUpdateEvent event) {
         written.add(event.getState());
-        if (LeaseScope.hasAny()
-                && event.getOldState() != null
-                && !event.getPersister().isVersioned()) {
-            // not the event's session: its getter differs between the versions of Hibernate
-            for (HibernateSession session : HibernateSession.Finder.ofThread()) {
-                if (session.manages(event.getEntity())) {
-                    requireUnchangedIfOld(session, event);
+        Set<Mark> living = marksOfThread();
+        if (living.isEmpty()
+                || event.getOldState() == null
+                || event.getPersister().isVersioned()) {
+            return false;
+        }
+        List<Object> row = List.of(event.getPersister().getEntityName(), event.getId());
+        // not the event's session: its getter differs between the versions of Hibernate
+        for (HibernateSession session : HibernateSession.Finder.ofThread()) {
+            Mark ofSnapshot = oldSnapshots.get(session.session());
+            Mark mark = living.contains(ofSnapshot) ? ofSnapshot : oldCopies.get(event.getOldState());
+            if (mark != null && living.contains(mark) && session.manages(event.getEntity())) {
+                RowComparison comparison = new RowComparison(session, event, written.contains(event.getOldState()));
+                Object[] underLease = mark.beforeOwnUpdates.get(row);
+                Optional<String> changed = comparison
+                        .changedInDatabase(/* withLock= */ mark.equals(ofSnapshot))
+                        .flatMap(property ->
+                                underLease == null ? Optional.of(property) : comparison.changedIn(underLease));
+                if (changed.isPresent()) {
+                    throw refusal(mark.method, event.getPersister().getEntityName() + "." + changed.get());
                 }
             }
         }
+        // a batch can have thousands of leases, and reads its rows before the first one or before each
+        List<Mark> oldestFirst = List.copyOf(living);
+        Stream.of(oldestFirst.get(0), oldestFirst.get(oldestFirst.size() - 1))
+                .forEach(mark -> mark.beforeOwnUpdates.putIfAbsent(row, event.getOldState()));
         return false;
     }
 
-    private void requireUnchangedIfOld(HibernateSession session, PreUpdateEvent update) {
-        Method ofSnapshot = oldSnapshots.get(session.session());
-        Method method = ofSnapshot != null ? ofSnapshot : oldCopies.get(update.getOldState());
-        if (method == null) {
-            return;
-        }
-        Optional<String> changed = new RowComparison(session, update, written.contains(update.getOldState()))
-                .changedProperty(/* withLock= */ ofSnapshot != null);
-        if (changed.isPresent()) {
-            throw new StaleStateException(ClassUtils.getQualifiedMethodName(method) + " would overwrite "
-                    + update.getPersister().getEntityName() + "." + changed.get()
-                    + ", which has changed since it was read before the lease. Retry the transaction, or take the lease"
-                    + " before the first read and outside any transaction"
-                    + " (docs/how-to/lock-an-entity.md#take-the-lease-before-you-read)");
-        }
+    private Set<Mark> marksOfThread() {
+        return LeaseScope.all()
+                .map(marks::get)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    private static StaleStateException refusal(Method method, String property) {
+        return new StaleStateException(ClassUtils.getQualifiedMethodName(method) + " would overwrite " + property
+                + ", which has changed since it was read before the lease. Retry the transaction, or take the lease"
+                + " before the first read and outside any transaction. If your own SQL or a trigger has changed it,"
+                + " refresh the entity (docs/how-to/lock-an-entity.md#take-the-lease-before-you-read)");
     }
 }

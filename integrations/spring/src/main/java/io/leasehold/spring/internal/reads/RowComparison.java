@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hibernate.LockMode;
@@ -57,9 +58,7 @@ final class RowComparison {
     /** Whether the copy has exactly what a select gave. */
     private final boolean isExactCopy;
 
-    private final List<Column> columns = new ArrayList<>();
-
-    private record Column(String path, Type type, @Nullable Object known) {}
+    private record Column(String path, Type type, @Nullable Object value, boolean isReference) {}
 
     RowComparison(HibernateSession session, PreUpdateEvent update, boolean wasWritten) {
         this.session = session.session();
@@ -91,18 +90,38 @@ final class RowComparison {
      *
      * @param withLock whether a plain select would read an old snapshot
      */
-    Optional<String> changedProperty(boolean withLock) {
-        try {
-            if (!isAnnotated(SQLUpdate.class)) { // nobody knows what such a statement writes
-                addWrittenColumns();
+    Optional<String> changedInDatabase(boolean withLock) {
+        return unlessInDoubt(() -> {
+            List<Column> columns = writtenColumnsOf(update.getOldState());
+            List<Tuple> rows = select(columns, withLock);
+            // Hibernate joins a reference whose target may be missing or hidden, and then finds no row
+            if (rows.isEmpty() && columns.removeIf(Column::isReference)) {
+                rows = select(columns, withLock);
             }
-            return columns.isEmpty()
-                    ? Optional.empty()
-                    : session.doReturningWork(connection -> select(connection, withLock)).stream()
-                            .flatMap(row -> IntStream.range(0, columns.size())
-                                    .filter(i -> differs(columns.get(i), row.get(i)))
-                                    .mapToObj(i -> columns.get(i).path()))
-                            .findFirst();
+            return rows.stream()
+                    .flatMap(row -> IntStream.range(0, columns.size())
+                            .filter(i -> differs(columns.get(i), row.get(i)))
+                            .mapToObj(i -> columns.get(i).path()))
+                    .findFirst();
+        });
+    }
+
+    /** Compares with a later copy of the same row, in place of the database. */
+    Optional<String> changedIn(Object[] later) {
+        return unlessInDoubt(() -> {
+            List<Column> stored = writtenColumnsOf(later);
+            return writtenColumnsOf(update.getOldState()).stream()
+                    .filter(column -> stored.stream()
+                            .anyMatch(other -> other.path().equals(column.path()) && differs(column, other.value())))
+                    .map(Column::path)
+                    .findFirst();
+        });
+    }
+
+    private Optional<String> unlessInDoubt(Supplier<Optional<String>> comparison) {
+        try {
+            // nobody knows what a custom statement writes
+            return isAnnotated(SQLUpdate.class) ? Optional.empty() : comparison.get();
         } catch (RuntimeException | LinkageError e) {
             if (hasSqlCause(e)) {
                 throw e; // the database may have rolled the transaction back
@@ -116,35 +135,43 @@ final class RowComparison {
         return error != null && (error instanceof SQLException || hasSqlCause(error.getCause()));
     }
 
-    private void addWrittenColumns() {
+    private List<Column> writtenColumnsOf(Object[] copy) {
         boolean writesAll = !entity.getMappedClass().isAnnotationPresent(DynamicUpdate.class);
-        Object[] copy = update.getOldState();
+        List<Column> columns = new ArrayList<>();
         for (int i = 0; i < copy.length; i++) {
             Type type = entity.getPropertyTypes()[i];
+            Object known = update.getOldState()[i];
             if (entity.getPropertyUpdateability()[i]
-                    && !LazyPropertyInitializer.UNFETCHED_PROPERTY.equals(copy[i])
-                    && (writesAll || !type.isSame(copy[i], update.getState()[i]))) {
-                add(entity.getPropertyNames()[i], type, copy[i]);
+                    && isLoaded(known)
+                    && isLoaded(copy[i])
+                    && (writesAll || !type.isSame(known, update.getState()[i]))) {
+                add(columns, new Column(entity.getPropertyNames()[i], type, copy[i], false));
             }
         }
+        return columns;
     }
 
-    private void add(String path, Type type, @Nullable Object known) {
-        if (type instanceof ComponentType embeddable) {
-            addParts(path, embeddable, known);
-        } else if (type instanceof ManyToOneType reference && reference.isReferenceToPrimaryKey()) {
+    private static boolean isLoaded(@Nullable Object value) {
+        return !LazyPropertyInitializer.UNFETCHED_PROPERTY.equals(value);
+    }
+
+    private void add(List<Column> columns, Column property) {
+        Object value = property.value();
+        if (property.type() instanceof ComponentType embeddable) {
+            addParts(columns, property, embeddable);
+        } else if (property.type() instanceof ManyToOneType reference && reference.isReferenceToPrimaryKey()) {
             EntityPersister other = reference.getAssociatedEntityPersister(factory);
             if (other.getIdentifierType() instanceof BasicType<?> idType) {
                 Object id =
-                        known == null ? null : factory.getPersistenceUnitUtil().getIdentifier(known);
-                add(path + "." + other.getIdentifierPropertyName(), idType, id);
+                        value == null ? null : factory.getPersistenceUnitUtil().getIdentifier(value);
+                add(columns, new Column(property.path() + "." + other.getIdentifierPropertyName(), idType, id, true));
             }
-        } else if (type instanceof BasicType && isComparable(type, known)) {
-            columns.add(new Column(path, type, known));
+        } else if (property.type() instanceof BasicType && isComparable(property.type(), value)) {
+            columns.add(property);
         }
     }
 
-    private void addParts(String path, ComponentType embeddable, @Nullable Object known) {
+    private void addParts(List<Column> columns, Column whole, ComponentType embeddable) {
         EmbeddableMappingType mapping = embeddable.getMappingModelPart().getEmbeddableTypeDescriptor();
         if (mapping.getAggregateMapping() != null || mapping.isPolymorphic()) {
             return;
@@ -152,10 +179,8 @@ final class RowComparison {
         for (int i = 0; i < embeddable.getSubtypes().length; i++) {
             String name = embeddable.getPropertyNames()[i];
             if (!(mapping.findAttributeMapping(name) instanceof SelectableMapping column) || column.isUpdateable()) {
-                add(
-                        path + "." + name,
-                        embeddable.getSubtypes()[i],
-                        known == null ? null : embeddable.getPropertyValue(known, i));
+                Object part = whole.value() == null ? null : embeddable.getPropertyValue(whole.value(), i);
+                add(columns, new Column(whole.path() + "." + name, embeddable.getSubtypes()[i], part, false));
             }
         }
     }
@@ -173,8 +198,14 @@ final class RowComparison {
                 || known instanceof Enum;
     }
 
+    private List<Tuple> select(List<Column> columns, boolean withLock) {
+        return columns.isEmpty()
+                ? List.of()
+                : session.doReturningWork(connection -> select(columns, withLock, connection));
+    }
+
     /** Uses a session of its own, so that a query which Hibernate cannot make marks no transaction for a rollback. */
-    private List<Tuple> select(Connection connection, boolean withLock) {
+    private List<Tuple> select(List<Column> columns, boolean withLock, Connection connection) {
         String paths = columns.stream().map(column -> "e." + column.path()).collect(Collectors.joining(", "));
         try (StatelessSession reader = ((SessionFactory) factory)
                 .withStatelessOptions()
@@ -192,9 +223,9 @@ final class RowComparison {
     }
 
     private boolean differs(Column column, @Nullable Object stored) {
-        if (!isExactCopy && stored instanceof BigDecimal rounded && column.known() instanceof BigDecimal exact) {
+        if (!isExactCopy && stored instanceof BigDecimal rounded && column.value() instanceof BigDecimal exact) {
             return rounded.subtract(exact).abs().compareTo(rounded.ulp()) >= 0;
         }
-        return !column.type().isSame(stored, column.known());
+        return !column.type().isSame(stored, column.value());
     }
 }

@@ -16,9 +16,11 @@ public final class CallOrigin {
             "org.springframework.context.support.DefaultLifecycleProcessor",
             "org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler");
 
-    /** Reactor runs all work in scheduled executors, also that of a request. */
-    private static final Set<String> TASKS_OF_REACTOR =
-            Set.of("reactor.core.scheduler.SchedulerTask", "reactor.core.scheduler.WorkerTask");
+    /** Reactor runs all work in scheduled executors, also that of a request. So does {@code @Async}, if the only executor is a scheduler. */
+    private static final Set<String> HANDED_OVER = Set.of(
+            "org.springframework.aop.interceptor.AsyncExecutionInterceptor",
+            "reactor.core.scheduler.SchedulerTask",
+            "reactor.core.scheduler.WorkerTask");
 
     private CallOrigin() {}
 
@@ -26,7 +28,7 @@ public final class CallOrigin {
     public static boolean isSchedulerOrStart() {
         return TriggeredRun.current().isPresent()
                 || StackWalker.getInstance()
-                        .walk(frames -> frames.takeWhile(frame -> !TASKS_OF_REACTOR.contains(frame.getClassName()))
+                        .walk(frames -> frames.takeWhile(frame -> !HANDED_OVER.contains(frame.getClassName()))
                                 .anyMatch(CallOrigin::isOfSchedulerOrStart));
     }
 

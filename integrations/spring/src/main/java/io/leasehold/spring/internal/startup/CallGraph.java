@@ -19,13 +19,17 @@ import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 
-/** Reads from a class file which methods of the class call each other, also in lambdas and method references. A method's name includes its descriptor. */
+/** Reads from a class file which methods of the class call each other, also in lambdas and method references that they pass to a library. A method's name includes its descriptor. */
 @NullMarked
 final class CallGraph extends ClassVisitor {
+
+    private static final Set<String> LIBRARIES = Set.of("java/", "kotlin/", "org/springframework/", "reactor/");
 
     private final String self;
     private final Set<String> visible = new LinkedHashSet<>();
     private final Map<String, Set<String>> callees = new HashMap<>();
+    private final Set<String> called = new HashSet<>();
+    private final Set<String> withInnerClass = new HashSet<>();
 
     /** These mention the class's own type, and so may have its proxy. Or they take a lease by hand. */
     private final Set<String> inDoubt = new HashSet<>();
@@ -50,13 +54,18 @@ final class CallGraph extends ClassVisitor {
         return method.getName() + Type.getMethodDescriptor(method);
     }
 
-    /** The methods that other beans can call. */
+    /** The methods that other beans can call. A final one is left out, because it runs on the proxy itself. */
     Set<String> visibleMethods() {
         return visible;
     }
 
     boolean isCalled(String method) {
-        return callees.values().stream().anyMatch(called -> called.contains(method));
+        return called.contains(method);
+    }
+
+    /** The calls of an inner class are not in this file. */
+    boolean makesInnerClass(String method) {
+        return withInnerClass.contains(method);
     }
 
     /** Empty in doubt. */
@@ -70,7 +79,7 @@ final class CallGraph extends ClassVisitor {
         if ((access & Opcodes.ACC_BRIDGE) != 0) {
             return null; // Spring's proxy intercepts a bridge as the method behind it
         }
-        if ((access & (Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC)) == 0) {
+        if ((access & (Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC | Opcodes.ACC_FINAL)) == 0) {
             visible.add(name + descriptor);
         }
         Body body = new Body(name + descriptor);
@@ -81,6 +90,9 @@ final class CallGraph extends ClassVisitor {
     private final class Body extends MethodVisitor {
         private final String method;
 
+        /** The targets of the lambdas that are not passed on yet, by the descriptor of their interface. */
+        private final Map<String, Handle> lambdas = new HashMap<>();
+
         private Body(String method) {
             super(SpringAsmInfo.ASM_VERSION);
             this.method = method;
@@ -88,14 +100,22 @@ final class CallGraph extends ClassVisitor {
 
         @Override
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            noteCall(owner, name, descriptor);
+            noteCall(owner, name, descriptor, true);
+            for (Type parameter : Type.getArgumentTypes(descriptor)) {
+                Handle lambda = lambdas.remove(parameter.getDescriptor());
+                // code of the application may run it under the lease
+                if (lambda != null && LIBRARIES.stream().anyMatch(owner::startsWith)) {
+                    noteCall(lambda.getOwner(), lambda.getName(), lambda.getDesc(), true);
+                }
+            }
         }
 
         @Override
         public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
             for (Object argument : arguments) {
                 if (argument instanceof Handle target) {
-                    noteCall(target.getOwner(), target.getName(), target.getDesc());
+                    noteCall(target.getOwner(), target.getName(), target.getDesc(), false);
+                    lambdas.put(Type.getReturnType(descriptor).getDescriptor(), target);
                 } else {
                     noteTypes(argument.toString());
                 }
@@ -110,12 +130,21 @@ final class CallGraph extends ClassVisitor {
         @Override
         public void visitTypeInsn(int opcode, String type) {
             noteTypes("L" + type + ";");
+            if (opcode == Opcodes.NEW && type.startsWith(self + "$")) {
+                withInnerClass.add(method);
+            }
         }
 
-        private void noteCall(String owner, String name, String descriptor) {
+        private void noteCall(String owner, String name, String descriptor, boolean isCertain) {
             noteTypes(descriptor.substring(descriptor.indexOf(')')));
             if (owner.equals(self)) {
-                callees.computeIfAbsent(method, caller -> new LinkedHashSet<>()).add(name + descriptor);
+                if (!method.equals(name + descriptor)) {
+                    called.add(name + descriptor);
+                }
+                if (isCertain) {
+                    callees.computeIfAbsent(method, caller -> new LinkedHashSet<>())
+                            .add(name + descriptor);
+                }
             } else if (owner.equals("io/leasehold/LeaseClient") || owner.startsWith("io/leasehold/recipe/")) {
                 inDoubt.add(method);
             }

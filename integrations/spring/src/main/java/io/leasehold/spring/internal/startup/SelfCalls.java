@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
@@ -28,11 +29,24 @@ public final class SelfCalls {
     public static void refuse(Class<?> type, List<LeasedMethod> methods) {
         SelfCalls check = new SelfCalls(type, methods);
         for (String entry : check.calls.visibleMethods()) {
-            // a helper that the class calls itself may have no other caller
-            if (check.leased.containsKey(entry) || !check.calls.isCalled(entry)) {
+            if (check.leased.containsKey(entry) || !check.mayBeHelper(entry, type)) {
                 check.follow(entry, entry, new HashSet<>());
             }
         }
+    }
+
+    /** Whether the bean may call this method itself, under a lease. Then it may have no other caller. */
+    private boolean mayBeHelper(String method, Class<?> type) {
+        return calls.isCalled(method)
+                || leased.keySet().stream().anyMatch(calls::makesInnerClass)
+                || (leased.values().stream().anyMatch(each -> each.method().getDeclaringClass() != type)
+                        && isDeclaredIn(type.getSuperclass(), method));
+    }
+
+    private static boolean isDeclaredIn(@Nullable Class<?> type, String method) {
+        return type != null
+                && (Stream.of(type.getDeclaredMethods()).map(CallGraph::nameOf).anyMatch(method::equals)
+                        || isDeclaredIn(type.getSuperclass(), method));
     }
 
     private void follow(String entry, String caller, Set<String> seen) {
