@@ -56,7 +56,7 @@ final class CleanupSchedule {
                 || traits.withdrawn().containsKey(Capability.FORGETS_KEYS)) { // perhaps not connected yet
             Duration pause = nextPause();
             cleanAfter(pause);
-            // checks once earlier, since a process may not live for an hour. 'exec' has ended by then
+            // checks once earlier, since a process may not live for an hour. A plain 'exec' has ended by then
             CompletableFuture<Void> unused = provider.firstRelease.thenRun(
                     () -> threads.requestAfter(pause.dividedBy(EARLY_DIVISOR), () -> clean(1, () -> {})));
         }
