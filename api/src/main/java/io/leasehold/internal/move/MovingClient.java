@@ -56,8 +56,10 @@ public final class MovingClient implements LeaseClient {
     private final Optional<ExecutorService> ownThreads;
     private final Set<MovingWatch> watches = ConcurrentHashMap.newKeySet();
 
-    /** The tasks that have not begun. The new store's client would end them only after the old one has waited for the application. */
-    private final Set<CompletableFuture<Void>> scheduled = ConcurrentHashMap.newKeySet();
+    /** The new store's client would end these only after the old one has waited for the application. */
+    private final Set<Scheduled> notBegun = ConcurrentHashMap.newKeySet();
+
+    private record Scheduled(CompletableFuture<Void> result) {}
 
     private volatile boolean isClosing;
 
@@ -290,21 +292,19 @@ public final class MovingClient implements LeaseClient {
     @Override
     public CompletableFuture<Void> schedule(Runnable task, Duration delay) {
         CompletableFuture<Void> result = new CompletableFuture<>();
-        scheduled.add(result);
-        CompletableFuture<Void> timer = stores.next
-                .client()
-                .schedule(
-                        () -> {
-                            if (scheduled.remove(result)) {
-                                task.run();
-                            }
-                        },
-                        delay);
-        CompletableFuture<Void> unused = timer.whenComplete((done, error) -> {
-            boolean isFirst = error == null ? result.complete(null) : result.completeExceptionally(error);
-        });
+        Scheduled scheduled = new Scheduled(result);
+        notBegun.add(scheduled);
+        Runnable unlessEnded = () -> {
+            if (notBegun.remove(scheduled)) {
+                task.run();
+                result.complete(null);
+            }
+        };
+        CompletableFuture<Void> timer = stores.next.client().schedule(unlessEnded, delay);
+        CompletableFuture<?> unused =
+                timer.handle((done, error) -> error != null && result.completeExceptionally(error));
         unused = result.whenComplete((done, error) -> {
-            scheduled.remove(result);
+            notBegun.remove(scheduled);
             timer.cancel(false);
         });
         if (isClosing) {
@@ -314,9 +314,9 @@ public final class MovingClient implements LeaseClient {
     }
 
     private void endScheduled() {
-        for (CompletableFuture<Void> task : scheduled) {
-            if (scheduled.remove(task)) {
-                task.completeExceptionally(new IllegalStateException("the client is closed"));
+        for (Scheduled task : List.copyOf(notBegun)) {
+            if (notBegun.remove(task)) {
+                task.result().completeExceptionally(new IllegalStateException("the client is closed"));
             }
         }
     }

@@ -9,12 +9,14 @@ import io.leasehold.spi.ThreadLeases;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * ShedLock's locks as leases. Replace the {@code LockProvider} bean by {@code new LeaseholdLockProvider(client)}, and nothing else.
@@ -33,6 +35,7 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
     private final LeaseClient client;
     private final boolean hasLimit;
     private final Function<Lease, Runnable> scope;
+    private final AtomicReference<LockCall.@Nullable Outage> lastOutage = new AtomicReference<>();
 
     /**
      * Locks over a client.
@@ -93,10 +96,9 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
         LeaseSpec spec = LeaseSpec.of(configuration.getName())
                 .minimumHold(configuration.getLockAtLeastFor())
                 .waitOutDeadHolder();
+        LockCall call = new LockCall(client, hasLimit ? spec.atMostFor(limitOf(configuration)) : spec, lastOutage);
         try {
-            return new LockCall(client, hasLimit ? spec.atMostFor(limitOf(configuration)) : spec)
-                    .acquire()
-                    .map(lease -> lockOf(configuration, lease));
+            return call.acquire().map(lease -> lockOf(configuration, lease, call));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LockException("interrupted while locking '" + configuration.getName() + "'", e);
@@ -112,11 +114,12 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
         return Durations.max(Duration.ofNanos(1), configuration.getLockAtMostFor());
     }
 
-    private LeaseLock lockOf(LockConfiguration configuration, Lease lease) {
+    private LeaseLock lockOf(LockConfiguration configuration, Lease lease, LockCall call) {
         Runnable leave = scope.apply(lease);
         return new LeaseLock(configuration, lease, () -> {
             leave.run();
             FRAMEWORK.ifPresentOrElse(framework -> framework.closeAfterTransactions(lease), lease::close);
+            call.freesThread();
         });
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.shedlock;
 
+import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
@@ -11,8 +12,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks for one lock, also through an outage. The record notes the time of the call, because {@code lockAtLeastFor} may be over when the store is back.
@@ -21,29 +23,66 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class LockCall {
 
+    /** Calls that are closer than this count as simultaneous. */
+    private static final Duration MOMENT = Duration.ofSeconds(1);
+
     private final LeaseClient client;
     private final Instant calledAt;
     private final String id;
     private final LeaseSpec spec;
-    private boolean isRepeat;
+    private final AtomicReference<@Nullable Outage> lastOutage;
 
-    LockCall(LeaseClient client, LeaseSpec spec) {
+    private int attempts;
+
+    /** The time in which this call, or the one that has kept its scheduler's thread, could not reach the store. */
+    private @Nullable Outage outage;
+
+    /** A call had to repeat between these times, and gave its thread back at the last one. */
+    record Outage(Instant began, Instant ended, Instant threadFreeAt) {}
+
+    LockCall(LeaseClient client, LeaseSpec spec, AtomicReference<@Nullable Outage> lastOutage) {
         this.client = client;
-        this.calledAt = Instant.ofEpochMilli(client.clock().wallMillis());
+        this.calledAt = now();
         this.id = RunNote.newCall(calledAt);
         this.spec = client.isLockService() ? spec : spec.attributes(Map.of(RunNote.CALL, id));
+        this.lastOutage = lastOutage;
+        Outage last = lastOutage.get();
+        this.outage = last != null
+                        && Duration.between(last.threadFreeAt(), calledAt).abs().compareTo(MOMENT) < 0
+                ? last
+                : null;
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(client.clock().wallMillis());
     }
 
     Optional<Lease> acquire() throws InterruptedException {
-        return new OutageRepeats(client, Duration.ZERO, Optional.empty(), new CompletableFuture<>()).acquire(this::ask);
+        try {
+            return new OutageRepeats(client, Duration.ZERO, Optional.empty()).acquire(this::ask);
+        } finally {
+            freesThread();
+        }
+    }
+
+    /** Jobs that have waited for this one's thread begin now. */
+    void freesThread() {
+        if (attempts > 1 && outage != null) {
+            lastOutage.set(new Outage(outage.began(), outage.ended(), now()));
+        }
     }
 
     private Optional<Lease> ask() throws InterruptedException {
-        if (!isRepeat || client.isLockService()) {
-            isRepeat = true;
+        if (++attempts > 1) {
+            outage = new Outage(outage == null ? calledAt : outage.began(), now(), now());
+        }
+        if (outage == null || client.isLockService()) {
             return client.tryAcquire(spec);
         }
-        if (client.inspect(spec.key()).filter(this::isOfSameRunElsewhere).isPresent()) {
+        Outage met = outage;
+        if (client.inspect(spec.key())
+                .filter(last -> isOfSameRunElsewhere(last, met))
+                .isPresent()) {
             return Optional.empty();
         }
         try {
@@ -55,10 +94,11 @@ final class LockCall {
     }
 
     /** Whether another call has had the lock so recently that this one would have been refused without the outage. */
-    private boolean isOfSameRunElsewhere(LeaseRecord record) {
+    private boolean isOfSameRunElsewhere(LeaseRecord record, Outage met) {
+        Instant earliest = met.began().minus(Durations.max(spec.minimumHold(), MOMENT));
         return !isOwn(record)
                 && RunNote.beginIn(record.attributes())
-                        .filter(other -> !other.plus(spec.minimumHold()).isBefore(calledAt))
+                        .filter(other -> other.isAfter(earliest) && (attempts > 1 || !other.isAfter(met.ended())))
                         .isPresent();
     }
 

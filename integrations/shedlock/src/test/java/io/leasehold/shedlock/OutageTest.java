@@ -7,6 +7,7 @@ import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
+import io.leasehold.recipe.internal.jobs.JobMemory;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.ManualClock;
@@ -75,8 +76,15 @@ class OutageTest {
     }
 
     private static boolean runs(LeaseClient client) {
-        Optional<SimpleLock> lock = new LeaseholdLockProvider(client)
-                .lock(new LockConfiguration(Instant.now(), "report", Duration.ofMinutes(10), HOLD));
+        return runs(new LeaseholdLockProvider(client), "report", HOLD);
+    }
+
+    private static LockConfiguration configuration(String job, Duration hold) {
+        return new LockConfiguration(Instant.now(), job, Duration.ofMinutes(10), hold);
+    }
+
+    private static boolean runs(LeaseholdLockProvider provider, String job, Duration hold) {
+        Optional<SimpleLock> lock = provider.lock(configuration(job, hold));
         lock.ifPresent(SimpleLock::unlock);
         return lock.isPresent();
     }
@@ -105,6 +113,38 @@ class OutageTest {
         cutFor(20);
         afterPause = () -> clock.advance(Duration.ofSeconds(5));
         assertThat(runs(one)).isFalse();
+    }
+
+    @Test
+    void norIsOneThatHasWaitedForTheThreadOfTheRepeats() {
+        LeaseholdLockProvider late = new LeaseholdLockProvider(one);
+        assertThat(runs(new LeaseholdLockProvider(two), "mail", HOLD)).isTrue();
+        clock.advance(Duration.ofSeconds(1));
+        cutFor(12);
+        SimpleLock report = late.lock(configuration("report", HOLD)).orElseThrow();
+        clock.advance(Duration.ofSeconds(5));
+        report.unlock();
+        assertThat(runs(late, "mail", HOLD)).isFalse();
+        assertThat(runs(late, "never-run", HOLD)).isTrue();
+        clock.advance(Duration.ofSeconds(2));
+        assertThat(runs(late, "mail", HOLD)).as("its next run").isTrue();
+    }
+
+    @Test
+    void norWithoutAHoldOneThatWasCalledAtTheSameMoment() {
+        assertThat(runs(new LeaseholdLockProvider(two), "report", Duration.ZERO))
+                .isTrue();
+        clock.advance(Duration.ofMillis(20));
+        cutFor(5);
+        assertThat(runs(new LeaseholdLockProvider(one), "report", Duration.ZERO))
+                .isFalse();
+    }
+
+    @Test
+    void aFrameworkThatStopsEndsTheRepeats() {
+        cutFor(20);
+        afterPause = JobMemory.of(one)::endRepeats;
+        assertThatThrownBy(() -> runs(one)).isInstanceOf(LeaseUnavailableException.class);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.internal.Internal;
+import io.leasehold.recipe.internal.jobs.JobMemory;
 import io.leasehold.spring.internal.base.BeanProxies;
 import io.leasehold.spring.internal.call.Admission;
 import io.leasehold.spring.internal.call.LeasedInterceptor;
@@ -281,6 +282,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     public void stop(Runnable callback) {
         isRunning = false;
         admission.stop();
+        knownClient.ifPresent(client -> JobMemory.of(client).endRepeats());
         interceptor.afterCalls(callback);
     }
 

@@ -89,6 +89,11 @@ class RareJobsTest {
         public void delete() {}
     }
 
+    static class PerhapsSharingItsKey extends Report {
+        @Leased("rep#{#rest}")
+        public void delete(String rest) {}
+    }
+
     private void run(Class<? extends Job> job, Consumer<Lease> work) {
         LeaseClient client = LeaseClient.builder()
                 .provider(store)
@@ -135,7 +140,8 @@ class RareJobsTest {
                 WithPermits.class,
                 WithTwoCrons.class,
                 WithAPeriodToo.class,
-                SharingItsKey.class
+                SharingItsKey.class,
+                PerhapsSharingItsKey.class
             })
     void othersKeepTheirs(Class<? extends Job> job) {
         requireTtl(job, 15);

@@ -7,6 +7,8 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** What one client remembers of its calls for scheduled runs. Applications often make a new job object for each call. Thread-safe. */
 public final class JobMemory {
@@ -21,6 +23,8 @@ public final class JobMemory {
 
     private final Map<String, Instant> lastCalls = boundedMap();
 
+    private final AtomicReference<CompletableFuture<Void>> nextStop = new AtomicReference<>(new CompletableFuture<>());
+
     private JobMemory() {}
 
     public static JobMemory of(LeaseClient client) {
@@ -33,6 +37,15 @@ public final class JobMemory {
                 .executor(Runnable::run)
                 .<String, V>build()
                 .asMap();
+    }
+
+    /** Ends the {@link OutageRepeats} that are under way. A framework calls this when it begins to stop, because it waits for its jobs before it closes the client. */
+    public void endRepeats() {
+        nextStop.getAndSet(new CompletableFuture<>()).complete(null);
+    }
+
+    CompletableFuture<Void> nextStop() {
+        return nextStop.get();
     }
 
     /** Nobody knows whether the call's grant was applied after that read. */

@@ -44,15 +44,14 @@ public final class OutageRepeats {
      * @param late how long ago the run was due
      * @param untilNext the time from this run to the next one, if that is known
      */
-    public OutageRepeats(
-            LeaseClient client, Duration late, Optional<Duration> untilNext, CompletableFuture<?> frameworkStops) {
+    public OutageRepeats(LeaseClient client, Duration late, Optional<Duration> untilNext) {
         Duration whole = untilNext
                 .map(period -> Durations.min(LONGEST, period.dividedBy(2)))
                 .orElse(IF_NEXT_IS_UNKNOWN);
         Duration left = late.isNegative() ? whole : whole.minus(late);
         this.client = client;
         this.end = new Deadline(Durations.max(Duration.ZERO, left), client.clock());
-        this.frameworkStops = frameworkStops;
+        this.frameworkStops = JobMemory.of(client).nextStop();
     }
 
     /** Blocks. Makes the first attempt however late it is, and throws the error of the last one. */
@@ -79,6 +78,7 @@ public final class OutageRepeats {
     }
 
     /** False if the client closes or the JVM shuts down. A framework may wait for this job before it closes the client, so the JVM's hook must tell. */
+    @SuppressWarnings("try") // why: the hook only has to be there during the pause
     private boolean pauseAfter(LeaseException outage) throws InterruptedException {
         LOG.debug("a scheduled run asks again: {}", outage.toString());
         CompletableFuture<Void> pause = client.schedule(() -> {}, Durations.min(PAUSE, end.left()));
