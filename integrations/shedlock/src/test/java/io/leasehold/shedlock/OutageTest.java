@@ -2,6 +2,7 @@ package io.leasehold.shedlock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
@@ -152,5 +154,24 @@ class OutageTest {
         store.next(Verb.ACQUIRE, Fault.DROP_ANSWER);
         assertThat(runs(one)).isTrue();
         assertThat(runs(two)).isFalse();
+    }
+
+    @Test
+    void theRepeatWaitsForTheReleaseOfSuchAGrant() throws Exception {
+        store.cut(Fault.DROP_ANSWER);
+        healsAt = clock.wallMillis();
+        for (int i = 0; i < 6; i++) {
+            store.next(Verb.RELEASE, Fault.REFUSE);
+        }
+        FutureTask<Boolean> hasRun = new FutureTask<>(() -> runs(one));
+        Thread scheduler = new Thread(hasRun);
+        scheduler.start();
+        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(5)).until(() -> {
+            if (scheduler.getState() == Thread.State.WAITING) {
+                clock.advance(Duration.ofMillis(100));
+            }
+            return hasRun.isDone();
+        });
+        assertThat(hasRun.get()).isTrue();
     }
 }

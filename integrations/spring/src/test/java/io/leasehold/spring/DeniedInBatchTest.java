@@ -294,6 +294,19 @@ class DeniedInBatchTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {SecurityFirst.class, TransactionFirst.class})
+    void aGetterThatPassesItsOwnCheckDecidesNothingForTheStranger(Class<?> order) {
+        start(order);
+        Access access = instance.bean(Access.class);
+        access.during = () -> {
+            access.during = () -> {};
+            assertThat(till.read("bob", 2)).isEqualTo("secret");
+        };
+        batch(() -> assertDenied(() -> till.pay("ann", 2)));
+        assertThat(isTaken(2)).isFalse();
+    }
+
     @Test
     void aTransactionThatTheCallBeginsItselfGetsNoTrialBeforeIt() {
         start(TransactionFirst.class);

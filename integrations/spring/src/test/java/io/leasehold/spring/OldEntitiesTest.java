@@ -194,14 +194,15 @@ class OldEntitiesTest {
 
     @Test
     void anEntityIsOldOnlyForTheLeasesThatCameAfterIt() {
-        SHOP.as(
-                Caller.OPEN_IN_VIEW,
-                () -> till.ship(() -> {
-                    Bill bill = SHOP.bill(1);
-                    SHOP.elsewhere.execute("update Bill set state = 'claimed'");
-                    till.pay(() -> {});
-                    SHOP.as(Caller.TRANSACTION, () -> bill.state = "done");
-                }));
+        SHOP.as(Caller.OPEN_IN_VIEW, () -> {
+            SHOP.bill(2);
+            till.ship(() -> {
+                Bill bill = SHOP.bill(1);
+                SHOP.elsewhere.execute("update Bill set state = 'claimed' where id = 1");
+                till.pay(() -> {});
+                SHOP.as(Caller.TRANSACTION, () -> bill.state = "done");
+            });
+        });
         assertThat(SHOP.number("select count(*) from Bill where state = 'done'"))
                 .isOne();
     }
