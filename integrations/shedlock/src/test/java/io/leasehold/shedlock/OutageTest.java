@@ -157,10 +157,10 @@ class OutageTest {
     }
 
     @Test
-    void theRepeatWaitsForTheReleaseOfSuchAGrant() throws Exception {
+    void theRepeatWaitsForTheEndOfSuchAGrant() throws Exception {
         store.cut(Fault.DROP_ANSWER);
         healsAt = clock.wallMillis();
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < 100; i++) {
             store.next(Verb.RELEASE, Fault.REFUSE);
         }
         FutureTask<Boolean> hasRun = new FutureTask<>(() -> runs(one));
