@@ -41,11 +41,11 @@ public final class JobMemory {
 
     /** Ends the {@link OutageRepeats} that are under way. A framework calls this when it begins to stop, because it waits for its jobs before it closes the client. */
     public void endRepeats() {
-        nextStop.getAndSet(new CompletableFuture<>()).complete(null);
+        Objects.requireNonNull(nextStop.getAndSet(new CompletableFuture<>())).complete(null);
     }
 
     CompletableFuture<Void> nextStop() {
-        return nextStop.get();
+        return Objects.requireNonNull(nextStop.get());
     }
 
     /** Nobody knows whether the call's grant was applied after that read. */
