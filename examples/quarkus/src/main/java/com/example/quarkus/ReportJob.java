@@ -23,9 +23,8 @@ class ReportJob {
     private boolean isStopping;
 
     ReportJob(LeaseClient leases) {
-        // shorter than the schedule, so that a crash does not cost the next run. A nightly job takes
-        // Duration.ofMinutes(3)
-        Duration ttl = Duration.ofSeconds(3);
+        // a nightly job takes Duration.ofMinutes(3)
+        Duration ttl = Duration.ofSeconds(3); // shorter than the schedule, so that a crash does not cost the next run
         job = ScheduledJob.of(leases, LeaseSpec.of("report").ttl(ttl));
     }
 

@@ -86,8 +86,14 @@ class CancellationDrillsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aTransactionOnlyInTheCalledServiceIsNoticed(Cancellation cause) {
-        PageCode code = deposit().replacing("@Transactional", "");
+    void norIfOnlyTheCalledServiceHasATransaction(Cancellation cause) throws Exception {
+        cancelDuringTheCommit(deposit().replacing("@Transactional", ""), cause);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aMethodWithoutItsLeaseIsNoticed(Cancellation cause) {
+        PageCode code = deposit().replacing("@Leased.*", "");
         assertThatThrownBy(() -> cancelDuringTheCommit(code, cause))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("the balance after two committed deposits");

@@ -11,6 +11,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
@@ -36,7 +37,9 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
         }
         requireUnit("leasehold.ttl", environment.getProperty("leasehold.ttl", ""));
         Binder.get(environment)
-                .bind("leasehold.leases", Bindable.<Map<String, Map<String, String>>>of(TEXTS_BY_KEY))
+                .bind(
+                        ConfigurationPropertyName.of("leasehold").append("leases"),
+                        Bindable.<Map<String, Map<String, String>>>of(TEXTS_BY_KEY))
                 .orElse(Map.of())
                 .forEach((key, texts) -> requireUnit("the ttl of '" + key + "'", texts.getOrDefault("ttl", "")));
     }
