@@ -129,7 +129,7 @@ class ArchitectureTest {
             call: method reads scope base
             method: scope base
             jdbc: scope base
-            reads: scope
+            reads: jdbc scope
             scope: base
             base:
             """, TCK + ".internal", """

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.jdbc;
 
+import io.leasehold.spring.internal.scope.LeaseScope;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -31,6 +32,11 @@ public final class FencedConnection implements InvocationHandler {
 
     public static Connection of(Connection target, ConnectionFence fence) {
         return proxy(Connection.class, new FencedConnection(target, fence));
+    }
+
+    /** Whether the calling thread's writes on this connection pass the gate. */
+    public static boolean isFencing(Connection connection) {
+        return !LeaseScope.fences().isEmpty() && fenceOf(connection).isPresent();
     }
 
     /** Empty if the connection comes from no fenced data source. */

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.reads;
 
 import io.leasehold.Lease;
+import io.leasehold.spring.internal.jdbc.FencedConnection;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import jakarta.persistence.EntityManagerFactory;
 import java.lang.reflect.Method;
@@ -129,6 +130,8 @@ final class OldEntities implements PreInsertEventListener, PreUpdateEventListene
                 && !oldSnapshots.containsKey(session.session())
                 && session.connectionOfTransaction()
                         .filter(SnapshotWarning::isKnownToReadSnapshot)
+                        // the gate refuses an old snapshot itself, and must be the one that refuses a late writer
+                        .filter(connection -> !FencedConnection.isFencing(connection))
                         .isPresent()) {
             oldSnapshots.put(session.session(), own.get());
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
