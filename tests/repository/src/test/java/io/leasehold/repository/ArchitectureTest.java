@@ -128,8 +128,8 @@ class ArchitectureTest {
             leader: base
             call: method reads scope base
             method: scope base
-            jdbc: scope base
             reads: jdbc scope
+            jdbc: scope base
             scope: base
             base:
             """, TCK + ".internal", """
