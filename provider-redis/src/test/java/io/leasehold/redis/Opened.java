@@ -76,6 +76,7 @@ final class Opened implements AutoCloseable {
     /** The machine's clock, with what a test skips. */
     private static final class LaterClock implements LeaseClock {
         private volatile long skippedNanos;
+        private volatile long steppedMillis;
 
         @Override
         public long nanoTime() {
@@ -84,7 +85,7 @@ final class Opened implements AutoCloseable {
 
         @Override
         public long wallMillis() {
-            return LeaseClock.system().wallMillis();
+            return LeaseClock.system().wallMillis() + steppedMillis;
         }
 
         @Override
@@ -101,6 +102,10 @@ final class Opened implements AutoCloseable {
     /** So much time passes without a call. */
     void idle(Duration time) {
         clock.skippedNanos += time.toNanos();
+    }
+
+    void stepWallClock(Duration step) {
+        clock.steppedMillis = step.toMillis();
     }
 
     WriteLeaseProvider provider() {

@@ -85,11 +85,29 @@ class ServerClockTest {
             assertThat(newcomer.provider().traits().capabilities()).contains(Capability.CLOCK_FREE_EXPIRY);
             assertThat(newcomer.tryAcquire("orders")).isInstanceOf(AcquireResult.HeldByOther.class);
         }
-        try (Opened believer = Opened.at(uri())) {
-            assertThat(believer.provider().traits().withdrawn()).containsKey(Capability.CLOCK_FREE_EXPIRY);
-            assertThat(believer.tryAcquire("orders"))
-                    .as("the control: what a new client cannot notice")
-                    .isInstanceOf(AcquireResult.Granted.class);
+    }
+
+    @Test
+    void r11_4_aStepForwardEndsNoLeaseForANewClient() throws Exception {
+        LeaseGuard guard = holder.acquire("orders");
+        shim.stepBy(Duration.ofHours(1));
+
+        try (Opened newcomer = Opened.at(uri())) {
+            assertThat(newcomer.provider().traits().withdrawn()).containsKey(Capability.CLOCK_FREE_EXPIRY);
+            assertThat(newcomer.tryAcquire("orders")).isInstanceOf(AcquireResult.HeldByOther.class);
+        }
+        assertThat(holder.beat(guard)).isInstanceOf(HeartbeatResult.StillHeld.class);
+    }
+
+    /** The control. */
+    @Test
+    void r11_4_aNewClientCannotNoticeAStepOfBothClocks() throws Exception {
+        holder.acquire("orders");
+        shim.stepBy(Duration.ofHours(1));
+
+        try (Opened newcomer = Opened.at(uri())) {
+            newcomer.stepWallClock(Duration.ofHours(1));
+            assertThat(newcomer.tryAcquire("orders")).isInstanceOf(AcquireResult.Granted.class);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Stored;
@@ -7,6 +9,7 @@ import io.leasehold.recordstore.RecordStoreProvider.HolderWitness;
 import io.leasehold.recordstore.RecordStoreProvider.Observations;
 import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -21,11 +24,13 @@ final class ExpiryTracker {
     private static final Duration HEAD_START = Duration.ofMillis(20);
 
     private final RecordStore store;
+    private final LeaseClock clock;
     private final Observations observations;
     private volatile HolderWitness witness;
 
     ExpiryTracker(RecordStoreProvider.Builder settings) {
         this.store = settings.store;
+        this.clock = settings.context.clock();
         this.observations = settings.observations.orElseGet(
                 () -> Observations.inMemory(settings.context.clock(), settings.rememberedKeys));
         this.witness = settings.witness;
@@ -93,15 +98,31 @@ final class ExpiryTracker {
     /** The store has just shown this record. */
     void saw(Stored stored) {
         LeaseRules.signOfLife(stored.record()).ifPresent(sign -> {
-            Duration unused = unchangedFor(stored.record().key(), sign, stored.age());
+            Duration unused = unchangedFor(stored.record().key(), sign, agreedAge(stored));
         });
+    }
+
+    /**
+     * The age that the store tells, as far as a second clock agrees with it. The server's clock may have stepped before this client first heard of it.
+     * For that time, the wall clocks of the holder and of this client are the second clock. They can only delay a takeover.
+     */
+    private Duration agreedAge(Stored stored) {
+        LeaseRecord record = stored.record();
+        Life life = store.life(record.key());
+        if (life.equals(Life.ENDLESS)) {
+            return stored.age();
+        }
+        Duration sinceFirstAnswer = Duration.ofNanos(clock.nanoTime() - life.seenNanos());
+        Duration byWallClocks =
+                Duration.between(record.expiresAt().minus(record.lasts()), Instant.ofEpochMilli(clock.wallMillis()));
+        return Durations.min(stored.age(), Durations.max(sinceFirstAnswer, byWallClocks));
     }
 
     /** The store has just shown the session that keeps a lease, or that there is none. */
     Session sawSession(LeaseRecord lease, Optional<Stored> stored) {
         Session session = stored.map(found -> Session.of(found.record()))
                 .orElseGet(() -> Session.unwritten(Session.keyOf(lease), lease.ttl()));
-        Duration unused = silentFor(session, stored.map(Stored::age).orElse(Duration.ZERO));
+        Duration unused = silentFor(session, stored.map(this::agreedAge).orElse(Duration.ZERO));
         return session;
     }
 

@@ -91,7 +91,8 @@ public final class ServerLife {
     }
 
     /**
-     * Tells how long ago a record was written. A step of the server's clock misleads only a client that has never heard of the server before.
+     * Tells how long ago a record was written. A step of the server's clock counts only if it came before the first answer, and the provider
+     * checks that part of the age against a second clock.
      *
      * @param writer the id of the server that wrote it
      * @param writtenMicros when it did so, by its clock

@@ -14,13 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Plays {@link TermSchedules} and {@link AdmissionSchedules}. Today's code must keep all promises, and each mutant must break the one that is named for it. */
+/** Plays {@link TermSchedules}, {@link AdmissionSchedules} and {@link FailoverSchedules}. Today's code must keep all promises, and each mutant must break the one that is named for it. */
 @NullMarked
 @Tag("integration")
 class ClientSchedulesTest {
 
     static Stream<Schedule> schedules() {
-        return Stream.concat(TermSchedules.all(), AdmissionSchedules.all());
+        return Stream.of(TermSchedules.all(), AdmissionSchedules.all(), FailoverSchedules.all())
+                .flatMap(all -> all);
     }
 
     static Stream<Arguments> mutants() {

@@ -62,16 +62,22 @@ enum Fault {
         }
     }
 
-    /** Where grants rest on the server's clock, that steps too, by up to two ttl. */
+    /** Where grants rest on the server's clock, that steps too, by up to two ttl. It steps alone if all clients have the right time. */
     private static void stepClocks(World world, Application holder, double seconds) {
-        holder.node.machine.stepWallClock(seconds);
-        if (world.scenario.grantsIfIdle) {
+        Scenario scenario = world.scenario;
+        double step = Math.max(seconds / 1_800 * scenario.ttl, -world.server.secondsSinceLostToken());
+        if (scenario.grantsIfIdle && scenario.clockOffset == 0 && scenario.clockDrift == 0 && world.code.size() == 1) {
+            world.count("steps of the server's clock alone");
+            world.server.stepClockAlone(step);
+        } else {
+            holder.node.machine.stepWallClock(seconds);
+            if (!scenario.grantsIfIdle) {
+                return;
+            }
             world.count("steps of the server's clock");
-            world.server.stepClock(
-                    Math.max(seconds / 1_800 * world.scenario.ttl, -world.server.secondsSinceLostToken()));
-            world.progress.disturb(
-                    3 * world.scenario.expiry()); // ages are too short, so newcomers wait for a whole ttl
+            world.server.stepClock(step);
         }
+        world.progress.disturb(3 * scenario.expiry()); // ages are too short, so newcomers wait for a whole ttl
     }
 
     private static void restart(World world, double lost) {

@@ -83,6 +83,13 @@ enum Mutant {
     ATTEMPT_THAT_IS_GIVEN_UP_LEAVES_ITS_RECORD(
             "recordstore/ReleaseCall.java", "attempts.isShortLived(request.leaseId())", "false"),
 
+    // see FailoverSchedules
+    SERVER_CLOCK_BELIEVED_ALONE("recordstore/ExpiryTracker.java", "sign, agreedAge(stored)", "sign, stored.age()"),
+    SERVER_CLOCK_BELIEVED_FOR_SESSIONS("recordstore/ExpiryTracker.java", "this::agreedAge", "Stored::age"),
+    WALL_CLOCKS_BELIEVED_ALONE(
+            "recordstore/ExpiryTracker.java", "Durations.min(stored.age(),", "Durations.max(stored.age(),"),
+    WALL_CLOCKS_DELAY_A_RUNNING_CLIENT(
+            "recordstore/ExpiryTracker.java", "Durations.max(sinceFirstAnswer, byWallClocks)", "byWallClocks"),
     // see TermSchedules
     LOWEST_TERM_NOT_FOLLOWED("client/Terms.java", "spec.followsLowestTerm() ? known.get() : own", "own"),
     NAMED_TERM_FOLLOWS_THE_LOWEST(

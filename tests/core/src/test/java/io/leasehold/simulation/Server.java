@@ -83,14 +83,20 @@ final class Server {
         return Machine.START_MILLIS * 1_000 + world.time.nanos() / 1_000 + clockOffsetMicros;
     }
 
-    /** Sets the clock forward or back. A step forward makes ages too long, which the guarantees name. So ages begin again then. */
+    /** Sets the clock forward or back. A step forward misleads a new client whose wall clock is wrong too, as the guarantees say. So ages begin again then. */
     void stepClock(double seconds) {
+        stepClockAlone(seconds);
+        if (seconds >= 0) {
+            agesFromMicros = micros();
+        }
+    }
+
+    /** As {@link #stepClock}, in a world whose other clocks are right. */
+    void stepClockAlone(double seconds) {
         highestMicros = Math.max(highestMicros, micros());
         clockOffsetMicros += (long) (seconds * 1e6);
         if (seconds < 0) {
             stepsBack++;
-        } else {
-            agesFromMicros = micros();
         }
     }
 

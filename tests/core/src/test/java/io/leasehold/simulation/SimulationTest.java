@@ -124,6 +124,7 @@ class SimulationTest {
                         "first grants in steps",
                         "grants of idle keys",
                         "steps of the server's clock",
+                        "steps of the server's clock alone",
                         "peeks",
                         "restores",
                         "grants after a deletion by hand",
