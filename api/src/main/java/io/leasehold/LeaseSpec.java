@@ -48,6 +48,7 @@ public final class LeaseSpec {
         private Optional<Duration> atMostFor = Optional.empty();
         private Duration lockDelay = Duration.ZERO;
         private boolean waitsOutDeadHolder;
+        private boolean waitsOutGracePeriod;
         private boolean waitsOutByDefault = true;
         private boolean takesFinishedHold;
         private boolean waitsOutFinishedHold;
@@ -73,6 +74,7 @@ public final class LeaseSpec {
         copy.atMostFor = values.atMostFor;
         copy.lockDelay = values.lockDelay;
         copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
+        copy.waitsOutGracePeriod = values.waitsOutGracePeriod;
         copy.waitsOutByDefault = values.waitsOutByDefault;
         copy.takesFinishedHold = values.takesFinishedHold;
         copy.waitsOutFinishedHold = values.waitsOutFinishedHold;
@@ -115,6 +117,7 @@ public final class LeaseSpec {
         public static LeaseSpec withoutStay(LeaseSpec spec) {
             return spec.with(values -> {
                 values.waitsOutDeadHolder = false;
+                values.waitsOutGracePeriod = false;
                 values.waitsOutByDefault = false;
                 values.waitsOutFinishedHold = false;
             });
@@ -124,10 +127,21 @@ public final class LeaseSpec {
         public static LeaseSpec waitingAs(LeaseSpec whole, LeaseSpec derived) {
             return derived.with(part -> {
                 part.waitsOutDeadHolder = whole.values.waitsOutDeadHolder;
+                part.waitsOutGracePeriod = whole.values.waitsOutGracePeriod;
                 part.waitsOutByDefault = whole.values.waitsOutByDefault;
                 part.takesFinishedHold = whole.values.takesFinishedHold;
                 part.waitsOutFinishedHold = whole.values.waitsOutFinishedHold;
             });
+        }
+
+        /** As {@link LeaseSpec#waitOutDeadHolder}, but without the stay for a grace period, which would block every call of a service at once. */
+        public static LeaseSpec waitingOnlyForDeadHolder(LeaseSpec spec) {
+            return spec.with(values -> values.waitsOutDeadHolder = true);
+        }
+
+        /** Whether a call stays beyond its timeout until a grace period ends. */
+        public static boolean waitsOutGracePeriod(LeaseSpec spec) {
+            return spec.values.waitsOutGracePeriod;
         }
 
         /** Whether a call may stay for a dead holder although the spec does not ask for that. Not with a minimum hold, and not for a part. */
@@ -327,9 +341,15 @@ public final class LeaseSpec {
      * operator has named a successor that does not come.
      *
      * <p>The rest of a {@link #minimumHold} has no holder. If it should have ended and the store cannot tell, the call stays for its own ttl at most.
+     *
+     * <p>After a failover or a restart, Redis and SQL databases may not know a holder, and grant no key for one ttl. The call also stays for that grace
+     * period, where other calls throw {@link LeaseUnavailableException}.
      */
     public LeaseSpec waitOutDeadHolder() {
-        return with(values -> values.waitsOutDeadHolder = true);
+        return with(values -> {
+            values.waitsOutDeadHolder = true;
+            values.waitsOutGracePeriod = true;
+        });
     }
 
     /**

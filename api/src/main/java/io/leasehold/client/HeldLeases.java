@@ -161,6 +161,12 @@ final class HeldLeases {
         List.copyOf(leases.values()).forEach(HeldLease::expireIfDue);
     }
 
+    /** The server may have lost leases. They are written back before a caller with a shorter ttl can get their keys. */
+    void heartbeatNow() {
+        leases.values().forEach(keepAlive::heartbeatNow);
+        keepAlive.heartbeatGroupsNow();
+    }
+
     int count() {
         return leases.size();
     }

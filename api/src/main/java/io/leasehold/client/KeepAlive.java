@@ -114,11 +114,24 @@ final class KeepAlive {
     }
 
     void repairGroups() {
-        List<Group> all;
+        groups().forEach(Group::repair);
+    }
+
+    private List<Group> groups() {
         synchronized (groups) {
-            all = List.copyOf(groups.values());
+            return List.copyOf(groups.values());
         }
-        all.forEach(Group::repair);
+    }
+
+    /** Brings the next heartbeat forward, unless a group sends it. */
+    void heartbeatNow(HeldLease lease) {
+        if (lease.isStarted && lease.group == null) {
+            heartbeatAfter(lease, Duration.ZERO, clock.nanoTime());
+        }
+    }
+
+    void heartbeatGroupsNow() {
+        groups().forEach(group -> group.heartbeatAfter(Duration.ZERO, clock.nanoTime()));
     }
 
     private Duration jittered(Duration period) {

@@ -10,6 +10,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.client.Piggyback.LocalTurns;
 import io.leasehold.internal.FailureDetector;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
@@ -62,6 +63,8 @@ final class PendingAcquire {
 
     /** Why the last try got no answer; null if it got one. */
     private volatile @Nullable RuntimeException failure;
+
+    private volatile long failedAt;
 
     /** How many requests have timed out since the back end answered last. */
     private final AtomicInteger timeouts = new AtomicInteger();
@@ -224,6 +227,7 @@ final class PendingAcquire {
     }
 
     void noAnswer(RuntimeException why) {
+        failedAt = clock.nanoTime();
         failure = why;
     }
 
@@ -240,7 +244,9 @@ final class PendingAcquire {
     RuntimeException refusal() {
         RuntimeException noAnswer = failure;
         if (noAnswer != null) {
-            return noAnswer;
+            return noAnswer.getCause() instanceof InGracePeriod grace
+                    ? grace.refusalAfter(Duration.ofNanos(clock.nanoTime() - failedAt))
+                    : noAnswer;
         }
         HeldByOther other = heldBy;
         return other != null

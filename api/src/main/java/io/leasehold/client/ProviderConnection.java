@@ -16,6 +16,8 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
+import io.leasehold.internal.GracePeriods;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.Sweeper;
@@ -40,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -379,7 +382,11 @@ final class ProviderConnection implements AutoCloseable {
             return result;
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             LinkageErrors.throwIfCauseOf(e);
-            noAnswer(e);
+            if (InGracePeriod.causeOf(e).isPresent()) {
+                answersAgain();
+            } else {
+                noAnswer(e);
+            }
             throw e;
         } catch (LeaseException | IllegalArgumentException e) {
             throw e;
@@ -448,6 +455,33 @@ final class ProviderConnection implements AutoCloseable {
     /** Asks for hints that the turn of our waiter may have come. */
     Watch watchTurn(String key, Runnable mayBeMyTurn) {
         return hints.watch(key, opened -> opened.watchTurn(key, mayBeMyTurn), mayBeMyTurn);
+    }
+
+    /** Asks to be told when the server may have lost grants. The client then also learns of the grace period, and notes it for other clients. */
+    void watchEpoch(Runnable mayBeNew) {
+        Function<GracePeriods, Watch> watch = periods -> periods.watchEpoch(() -> {
+            LeaseScheduler.Timer unused = threads.scheduler.schedule(
+                    () -> {
+                        mayBeNew.run();
+                        threads.request(() -> learnGracePeriod(periods));
+                    },
+                    Duration.ZERO);
+        });
+        Watch unused = hints.watch(
+                "the server's epoch",
+                opened ->
+                        opened.admin().orElse(null) instanceof GracePeriods periods ? watch.apply(periods) : Watch.NONE,
+                () -> {});
+    }
+
+    private static void learnGracePeriod(GracePeriods periods) {
+        try {
+            GracePeriods.Status unused = periods.gracePeriod(READ_TIMEOUT);
+        } catch (RuntimeException e) {
+            LOG.debug("the next acquire or heartbeat asks for the grace period again", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Before the first connection, only a URI can tell. */

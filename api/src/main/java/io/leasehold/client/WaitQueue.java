@@ -9,6 +9,7 @@ import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
@@ -406,7 +407,10 @@ final class WaitQueue implements Piggyback.Callers {
         first.noAnswer(why);
         lastOutageAt = clock.nanoTime();
         lastRefused = first;
-        Duration now = inOutage.nextAtMost(first.timing.longestPause());
+        Duration pause = inOutage.nextAtMost(first.timing.longestPause());
+        Duration now = InGracePeriod.causeOf(why)
+                .map(grace -> Durations.min(pause, grace.left()))
+                .orElse(pause);
         return new Rest(now, now);
     }
 

@@ -16,6 +16,7 @@ import java.util.Optional;
 public record SuspectedDeadHolder(LeaseRecord seen, Duration longestStay) {
 
     private static final Duration SLACK = Duration.ofSeconds(2);
+    private static final Duration AFTER_GRACE_PERIOD = Duration.ofSeconds(10);
 
     /** The longest ttl of a holder, with its lock delay, that a caller waits out although its spec does not ask for that. */
     private static final Duration LONGEST_UNASKED = Duration.ofMinutes(1);
@@ -32,6 +33,11 @@ public record SuspectedDeadHolder(LeaseRecord seen, Duration longestStay) {
                 ? spec.ttl().plus(spec.lockDelay())
                 : record.ttl().multipliedBy(2);
         return Optional.of(new SuspectedDeadHolder(record, proof.plus(SLACK)));
+    }
+
+    /** A holder that the server may have forgotten. The stay leaves time for a slow answer after the grace period. */
+    public static SuspectedDeadHolder during(InGracePeriod grace) {
+        return new SuspectedDeadHolder(grace.found(), grace.left().plus(AFTER_GRACE_PERIOD));
     }
 
     /** An end that is too far ahead only shows that the clocks disagree, so it is no sign of life. */

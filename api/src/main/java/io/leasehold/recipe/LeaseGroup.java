@@ -82,7 +82,10 @@ public final class LeaseGroup {
      */
     public Lease join(Map<String, String> attributes) throws InterruptedException {
         return Waits.retrying(
-                client, Deadline.ofWait(Duration.ZERO, client.clock()), () -> keys.begin(seats.take(attributes)));
+                client,
+                keys.spec(),
+                Deadline.ofWait(Duration.ZERO, client.clock()),
+                () -> keys.begin(seats.take(attributes)));
     }
 
     /**

@@ -81,7 +81,11 @@ public final class LeaseSet implements AutoCloseable {
             }
         }
         Deadline wait = Deadline.ofWait(timeout, client.clock());
-        return Waits.retrying(client, wait, () -> acquireInOrder(client, sorted, wait));
+        LeaseSpec mostPatient = sorted.stream()
+                .filter(LeaseSpec.Copies::waitsOutGracePeriod)
+                .findFirst()
+                .orElse(sorted.get(0));
+        return Waits.retrying(client, mostPatient, wait, () -> acquireInOrder(client, sorted, wait));
     }
 
     private static LeaseSet acquireInOrder(LeaseClient client, List<LeaseSpec> specs, Deadline wait)

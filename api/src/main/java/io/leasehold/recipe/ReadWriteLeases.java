@@ -89,7 +89,7 @@ public final class ReadWriteLeases {
      */
     public Lease acquireRead(Duration timeout) throws InterruptedException {
         Deadline wait = Deadline.ofWait(timeout, client.clock());
-        return Seats.refusingIfFull(() -> Waits.retrying(client, wait, () -> {
+        return Seats.refusingIfFull(() -> Waits.retrying(client, keys.spec(), wait, () -> {
             Optional<Lease> atOnce = expectsWriter && hasWriter() ? Optional.empty() : readAtOnce();
             expectsWriter = atOnce.isEmpty();
             return keys.begin(atOnce.isPresent() ? atOnce.get() : readInTurn(wait));
@@ -156,7 +156,7 @@ public final class ReadWriteLeases {
      */
     public Lease acquireWrite(Duration timeout) throws InterruptedException {
         Deadline wait = Deadline.ofWait(timeout, client.clock());
-        return Waits.retrying(client, wait, () -> {
+        return Waits.retrying(client, keys.spec(), wait, () -> {
             Lease writer = client.acquire(keys.waiting(keys.forWork(Part.WRITER, 0, Map.of())), wait.left());
             try {
                 awaitReaders(wait);

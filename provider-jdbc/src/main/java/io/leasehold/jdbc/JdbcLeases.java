@@ -44,6 +44,7 @@ public final class JdbcLeases implements ProviderBuilder {
     private final boolean isPool;
     private String table = Table.NAME;
     private boolean believesClock = true;
+    private boolean hasGracePeriod = true;
     private int maxConnections = DEFAULT_MAX_CONNECTIONS;
     private Duration opening = OPENING;
 
@@ -101,6 +102,15 @@ public final class JdbcLeases implements ProviderBuilder {
      */
     public JdbcLeases ignoreServerClock() {
         believesClock = false;
+        return this;
+    }
+
+    /**
+     * Grants keys at once after a failover or a crash that may have lost grants, where new locks would otherwise wait for one ttl. A key can then have two
+     * holders, so use this only for locks that merely save work.
+     */
+    public JdbcLeases withoutGracePeriod() {
+        hasGracePeriod = false;
         return this;
     }
 
@@ -163,7 +173,14 @@ public final class JdbcLeases implements ProviderBuilder {
                     connector,
                     kept,
                     required,
-                    new StoreOptions(believesClock, scope, sharesSessions, canCreate, holdsUnicode, readsUncommitted),
+                    new StoreOptions(
+                            believesClock,
+                            hasGracePeriod,
+                            scope,
+                            sharesSessions,
+                            canCreate,
+                            holdsUnicode,
+                            readsUncommitted),
                     context);
         } catch (Exception e) {
             requests.close();

@@ -9,6 +9,7 @@ import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.recordstore.spi.RecordStoreFactory;
 import java.time.Duration;
 import java.util.List;
@@ -66,7 +67,7 @@ public final class JdbcProviderFactory extends RecordStoreFactory {
 
     @Override
     public List<Setting<?>> settings() {
-        return List.of(TABLE, SERVER_CLOCK, MAX_CONNECTIONS, OTHERS);
+        return List.of(TABLE, SERVER_CLOCK, GraceSetting.SETTING, MAX_CONNECTIONS, OTHERS);
     }
 
     @Override
@@ -75,7 +76,8 @@ public final class JdbcProviderFactory extends RecordStoreFactory {
     }
 
     JdbcLeases leases(ProviderSettings settings) {
-        Set<String> own = Set.of(TABLE.name(), SERVER_CLOCK.name(), MAX_CONNECTIONS.name());
+        Set<String> own =
+                Set.of(TABLE.name(), SERVER_CLOCK.name(), GraceSetting.SETTING.name(), MAX_CONNECTIONS.name());
         DriverUrl url = DriverUrl.of(settings, own, settings.others(settings()));
         long servers = Math.max(
                 settings.hosts().size(),
@@ -83,6 +85,7 @@ public final class JdbcProviderFactory extends RecordStoreFactory {
         JdbcLeases leases = JdbcLeases.at(new CurrentLogin(settings, url), servers)
                 .table(settings.get(TABLE))
                 .maxConnections(settings.get(MAX_CONNECTIONS));
+        leases = GraceSetting.isOn(settings) ? leases : leases.withoutGracePeriod();
         return settings.get(SERVER_CLOCK) == ServerClock.IGNORED ? leases.ignoreServerClock() : leases;
     }
 }

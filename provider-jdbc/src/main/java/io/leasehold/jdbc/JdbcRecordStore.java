@@ -11,6 +11,7 @@ import io.leasehold.Watch;
 import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.BlockingStore;
+import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.recordstore.spi.KeyNames;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.RequestRunner;
@@ -42,6 +43,7 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     private final Optional<Notifications> notifications;
     private final ServerState state;
     private final RowReader reader;
+    private final OriginReader origins;
     private final RowWriter writer;
     private final Notifier notifier;
 
@@ -64,6 +66,7 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         this.notifier = new Notifier(requests, kept, statements, table.name(), context.scheduler());
         this.state = new ServerState(table.database(), connector, server);
         this.reader = new RowReader(table, options, statements, server, state);
+        this.origins = new OriginReader(table.database(), statements, state, reader);
         this.writer = new RowWriter(table, options, statements, state, reader, notifier, this::keepConnectionFor);
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
@@ -177,6 +180,25 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     @Override
     public Life life(String key) {
         return state.life();
+    }
+
+    @Override
+    public Optional<Origin> origin(String key, Life life, Duration timeout) throws Exception {
+        if (!options.hasGracePeriod()) {
+            return Optional.of(GraceSetting.TURNED_OFF);
+        } else if (table.database() == Database.H2) {
+            return Optional.of(Origin.withoutGracePeriod("H2 does not tell when it has started"));
+        }
+        return requests()
+                .send(
+                        timeout,
+                        connector.mayRepeatRead(),
+                        (connection, left) -> connection.run(left, () -> origins.read(connection, life)));
+    }
+
+    @Override
+    public void onNewLife(Runnable listener) {
+        state.onNewLife(listener);
     }
 
     @Override

@@ -5,9 +5,12 @@ import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.spi.ServerLife;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps what each read tells about the server, and decides from it whether a write may be sent. Thread-safe. */
 final class ServerState {
@@ -20,6 +23,10 @@ final class ServerState {
     private volatile Consumer<String> onLoss = loss -> {};
     private final AtomicBoolean isReadOnly = new AtomicBoolean();
     private volatile boolean waitsForStandby;
+    private volatile Runnable onNewLife = () -> {};
+    private final Set<String> metLives = new HashSet<>();
+    private @Nullable Seen present;
+    private @Nullable Seen former;
     private volatile Contact contact = new Contact(-1, 0);
 
     /**
@@ -29,6 +36,9 @@ final class ServerState {
      * @param micros the server's time
      */
     private record Contact(long breaks, long micros) {}
+
+    /** A life of the server, with its settings as this store saw them last. */
+    record Seen(Life life, boolean mayLoseCommits, boolean waitsForStandby) {}
 
     ServerState(Database database, Connector connector, ServerLife server) {
         this.database = database;
@@ -40,15 +50,41 @@ final class ServerState {
         onLoss = listener;
     }
 
+    void onNewLife(Runnable listener) {
+        onNewLife = listener;
+    }
+
     /** Takes the answer to {@link RowReader#READ}. */
     void heard(ResultSet row) throws SQLException {
-        server.tells(row.getString(2), row.getLong(1), row.getLong(7));
+        if (noteLife(row)) {
+            onNewLife.run();
+        }
         if (hasLostContact()) {
             contact = new Contact(connector.breaks(), row.getLong(1));
         }
         onLoss.accept(row.getString(8));
         isReadOnly.set(row.getBoolean(9));
         waitsForStandby = row.getBoolean(10);
+    }
+
+    /** Returns whether another life has answered before, and this one never has. */
+    private synchronized boolean noteLife(ResultSet row) throws SQLException {
+        server.tells(row.getString(2), row.getLong(1), row.getLong(7));
+        Seen before = present;
+        Life life = server.now();
+        present = new Seen(life, !row.getString(8).isEmpty(), row.getBoolean(10));
+        if (before == null
+                || (before.life().id().equals(life.id()) && before.life().start() == life.start())) {
+            return false;
+        }
+        former = before;
+        metLives.add(before.life().name());
+        return metLives.add(life.name());
+    }
+
+    /** The life before the present one, if this store has known one. */
+    synchronized Optional<Seen> former() {
+        return Optional.ofNullable(former);
     }
 
     boolean waitsForStandby() {

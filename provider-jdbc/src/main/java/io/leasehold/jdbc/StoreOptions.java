@@ -4,6 +4,7 @@ package io.leasehold.jdbc;
  * Holds what the user has chosen for a store, and what its opening has found.
  *
  * @param believesClock whether the server's clock tells how old a record is
+ * @param hasGracePeriod whether new locks wait after the server may have lost grants
  * @param scope see {@link Table#scope}; empty unless the database notifies
  * @param sharesSessions see {@link Pooler}
  * @param canCreate false for a driver of PostgreSQL that may not take several statements in one request
@@ -12,6 +13,7 @@ package io.leasehold.jdbc;
  */
 record StoreOptions(
         boolean believesClock,
+        boolean hasGracePeriod,
         String scope,
         boolean sharesSessions,
         boolean canCreate,

@@ -6,6 +6,7 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderSettings;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -96,6 +97,15 @@ public final class RedisLeases implements ProviderBuilder {
     }
 
     /**
+     * Grants keys at once after a failover or a restart that may have lost grants, where new locks would otherwise wait for one ttl. A key can then have two
+     * holders, so use this only for locks that merely save work.
+     */
+    public RedisLeases withoutGracePeriod() {
+        settings.set(GraceSetting.SETTING.name(), "off");
+        return this;
+    }
+
+    /**
      * Opens the provider.
      *
      * @param context the clock and the scheduler to use, and where to report
@@ -120,7 +130,10 @@ public final class RedisLeases implements ProviderBuilder {
             Servers servers, ProviderSettings settings, ProviderContext context, boolean isOwnClient) {
         try {
             RecordStore store = new RedisRecordStore(servers, settings, context.clock());
-            new ServerSettings(servers, context, /* repeatsHandshakes= */ isOwnClient).requireSafe();
+            new ServerSettings(servers, context, isOwnClient).requireSafe();
+            if (GraceSetting.isOn(settings)) {
+                servers.origins().awaitRunningClients();
+            }
             return store;
         } catch (InterruptedException | Failure | RuntimeException e) {
             servers.close();

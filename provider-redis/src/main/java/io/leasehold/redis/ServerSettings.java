@@ -37,15 +37,15 @@ final class ServerSettings {
 
     private final Servers servers;
     private final ProviderContext context;
-    private final boolean repeatsHandshakes;
+    private final boolean isOwnClient;
     private final Map<Server, Facts> known = new ConcurrentHashMap<>();
     private final Map<Server, Long> askedNanos = new ConcurrentHashMap<>();
 
-    /** {@code repeatsHandshakes} says whether the opening goes on after a TCP handshake has timed out. */
-    ServerSettings(Servers servers, ProviderContext context, boolean repeatsHandshakes) {
+    /** With a client of our own, the opening goes on after a TCP handshake has timed out, and the driver reconnects within half a second. */
+    ServerSettings(Servers servers, ProviderContext context, boolean isOwnClient) {
         this.servers = servers;
         this.context = context;
-        this.repeatsHandshakes = repeatsHandshakes;
+        this.isOwnClient = isOwnClient;
     }
 
     /** Blocks until each server has told its settings. After a handshake that has timed out, it begins again until the time for opening is over. */
@@ -109,7 +109,7 @@ final class ServerSettings {
     }
 
     private boolean needsAnotherHandshake(Failure failure) {
-        return repeatsHandshakes && failure.isOfSilentAddress() && !failure.hasRefusedLogin();
+        return isOwnClient && failure.isOfSilentAddress() && !failure.hasRefusedLogin();
     }
 
     /** A connection for requests was made. Then it is too late to refuse. */
@@ -119,6 +119,14 @@ final class ServerSettings {
             @Override
             public void onRedisConnected(RedisChannelHandler<?, ?> handler, SocketAddress address) {
                 ask(server, connection, true);
+            }
+
+            /** The application's client may reconnect late or never, and a restart has to be noticed at once. */
+            @Override
+            public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
+                if (!isOwnClient && !handler.isClosed()) {
+                    servers.origins().suspectNewLife();
+                }
             }
         });
     }
@@ -150,6 +158,7 @@ final class ServerSettings {
 
     private synchronized void learn(Server server, Facts facts) {
         known.put(server, facts);
+        servers.origins().learn(server, facts);
         follow(Capability.SURVIVES_RESTART, Facts::lossAtRestart);
         follow(Capability.SURVIVES_POWER_LOSS, Facts::lossWithPower);
         if (haveReplicas()) {
@@ -179,7 +188,7 @@ final class ServerSettings {
      * @param info the fields of INFO; empty if it is refused
      * @param appendfsync of CONFIG; empty if it is refused, as managed services do
      */
-    private record Facts(Map<String, String> info, String appendfsync) {
+    record Facts(Map<String, String> info, String appendfsync) {
 
         static CompletableFuture<Facts> of(StatefulRedisConnection<String, byte[]> connection, boolean mayAskConfig) {
             CompletableFuture<Map<String, String>> fsync = mayAskConfig
@@ -190,7 +199,7 @@ final class ServerSettings {
                             fsync, (text, values) -> new Facts(fields(text), values.getOrDefault("appendfsync", "")));
         }
 
-        private static <T> CompletableFuture<T> unlessRefused(CompletableFuture<T> answer, T instead) {
+        static <T> CompletableFuture<T> unlessRefused(CompletableFuture<T> answer, T instead) {
             return answer.exceptionally(error -> {
                 if (new Failure(error).isRefusedToUser()) {
                     return instead;
@@ -204,6 +213,11 @@ final class ServerSettings {
                     .map(line -> line.split(":", 2))
                     .filter(field -> field.length == 2)
                     .collect(Collectors.toMap(field -> field[0], field -> field[1], (one, other) -> one));
+        }
+
+        /** Empty if the server does not tell it. */
+        String field(String name) {
+            return info.getOrDefault(name, "");
         }
 
         private boolean says(String field, String value) {

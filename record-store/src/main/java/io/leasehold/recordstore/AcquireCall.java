@@ -1,6 +1,7 @@
 package io.leasehold.recordstore;
 
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Version;
@@ -63,14 +64,16 @@ final class AcquireCall extends CasLoop<AcquireResult> {
     }
 
     /** A turn that the store has notified needs no request: nobody takes it before the time is over that the waiter counts. */
-    Optional<AcquireResult> answerAtOnce() {
+    Optional<AcquireResult> answerAtOnce() throws InterruptedException {
         if (request.turn() != Turn.AWAIT || store.showsUnconfirmedWrites(key)) {
             return Optional.empty();
         }
-        return records.recall(key)
-                .filter(known -> names(known.record()))
-                .map(known -> decide(new Found(known.record(), known.version())).result())
-                .filter(AcquireResult.Granted.class::isInstance);
+        Optional<Known> turn = records.recall(key).filter(known -> names(known.record()));
+        return turn.isEmpty()
+                ? Optional.empty()
+                : Optional.of(decide(new Found(turn.get().record(), turn.get().version()))
+                                .result())
+                        .filter(AcquireResult.Granted.class::isInstance);
     }
 
     /**
@@ -100,7 +103,7 @@ final class AcquireCall extends CasLoop<AcquireResult> {
     }
 
     @Override
-    Transition<AcquireResult> decide(Found found) {
+    Transition<AcquireResult> decide(Found found) throws InterruptedException {
         LeaseRecord record = found.record();
         if (isUnknown) {
             protocol.metUnknownKey(record.generation() == 0);
@@ -112,6 +115,12 @@ final class AcquireCall extends CasLoop<AcquireResult> {
         Life life = store.life(key);
         Transition<AcquireResult> transition =
                 LeaseRules.acquire(record, requestFor(record), moment(remaining(found), record, life));
+        if (transition.next().filter(this::names).isPresent() && !isOfValidLease(record)) {
+            Duration left = graceLeft(record, life, request.ttl());
+            if (!left.isZero()) {
+                throw InGracePeriod.refusal(record, left);
+            }
+        }
         AcquireResult result = transition.result();
         if (result instanceof AcquireResult.HeldByOther held) {
             attempts.notGranted(request.leaseId());
@@ -121,6 +130,11 @@ final class AcquireCall extends CasLoop<AcquireResult> {
         }
         return new Transition<>(
                 transition.next().map(next -> protocol.inThisLife(record, signed(record, next), life)), result);
+    }
+
+    /** Whether the caller has the key already. A turn does not count: the former server may have passed it on. */
+    private boolean isOfValidLease(LeaseRecord record) {
+        return isOfHolder(record) && record.leaseId().filter(attempts::issued).isPresent();
     }
 
     private AcquireRequest requestFor(LeaseRecord record) {

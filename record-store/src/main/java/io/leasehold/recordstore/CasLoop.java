@@ -6,6 +6,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Stored;
@@ -15,6 +16,7 @@ import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules.Moment;
 import io.leasehold.spi.LeaseRules.Transition;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -95,7 +97,8 @@ abstract class CasLoop<R> {
         return Optional.empty();
     }
 
-    abstract Transition<R> decide(Found found);
+    /** Sends requests only to learn of a {@link GracePeriod}. */
+    abstract Transition<R> decide(Found found) throws InterruptedException;
 
     /** Whether the call comes from the holder of the lease, or leaves the lease as it is. Then its session does not matter. */
     boolean isOfHolder(LeaseRecord record) {
@@ -125,6 +128,19 @@ abstract class CasLoop<R> {
 
     final void raiseLeastGeneration(long generation) {
         leastGeneration = Math.max(leastGeneration, generation);
+    }
+
+    /** How long a caller with this ttl cannot get the key, because the server may have lost a later grant than that of the record. */
+    final Duration graceLeft(LeaseRecord record, Life life, Duration ttl) throws InterruptedException {
+        return protocol.grace.left(record, life, ttl, deadline.left());
+    }
+
+    /** The record without its queue, if a release or a revocation must not grant the key to the first waiter. */
+    final LeaseRecord grantable(LeaseRecord record, Life life) throws InterruptedException {
+        boolean mayGrant = record.queue().isEmpty()
+                || (!protocol.isOfAnotherLife(record) // the next generation may have been given before
+                        && graceLeft(record, life, record.queue().get(0).ttl()).isZero());
+        return mayGrant ? record : record.toBuilder().queue(List.of()).build();
     }
 
     /** Of the store. It is known, and needed, only for a first grant: the records of all other keys have it. */
@@ -157,6 +173,17 @@ abstract class CasLoop<R> {
 
     /** As {@link #run}. Unless this call has read the record, only a write may rest on it. */
     final R runFrom(Found first) throws InterruptedException {
+        try {
+            return decideAndWrite(first);
+        } catch (LeaseUnavailableException e) {
+            if (isRead || InGracePeriod.causeOf(e).isEmpty()) {
+                throw unlessInDoubt(e);
+            }
+            return runFrom(read()); // the key may have a holder
+        }
+    }
+
+    private R decideAndWrite(Found first) throws InterruptedException {
         Found found = first;
         while (true) {
             Transition<R> change = decide(found);

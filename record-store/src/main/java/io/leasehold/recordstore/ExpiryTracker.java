@@ -64,9 +64,7 @@ final class ExpiryTracker {
 
     /** A server that has taken over or recovered may have lost the heartbeat that made a whole lease of a claim. */
     private Duration lasts(LeaseRecord record) {
-        Life life = store.life(record.key());
-        boolean isOfFormerLife = !life.id().isEmpty() && life.leastGeneration(record) > record.generation();
-        return isOfFormerLife ? record.ttl() : record.lasts();
+        return store.life(record.key()).hasGranted(record) ? record.lasts() : record.ttl();
     }
 
     /**

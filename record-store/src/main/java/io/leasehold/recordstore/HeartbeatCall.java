@@ -12,6 +12,7 @@ import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult.Lost;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Extends a lease of this process (rules 4.4, 5.5, 6.1). */
@@ -60,10 +61,30 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
     }
 
     @Override
-    Transition<HeartbeatResult> decide(Found found) {
+    Transition<HeartbeatResult> decide(Found found) throws InterruptedException {
         Transition<HeartbeatResult> transition = judge(found.record());
+        if (transition.result() instanceof Lost lost && lost.reason() == LossReason.FAILED_OVER) {
+            transition = grantToWriteBack(found.record()).map(this::judge).orElse(transition);
+        }
         return new Transition<>(
                 transition.next().map(next -> next.toBuilder().session(slot).build()), transition.result());
+    }
+
+    /**
+     * The grant that the server has lost, if the grace period has kept its key free. It names no epoch, so the next token jumps. A key without a record
+     * is created as for a {@link FirstGrant}, so that a raised lowest term fences the lease.
+     */
+    private Optional<LeaseRecord> grantToWriteBack(LeaseRecord found) throws InterruptedException {
+        Optional<LeaseRecord> granted = attempts.recordOf(guard.leaseId())
+                .filter(own -> found.revoked().isEmpty() || found.revoked().equals(own.revoked()));
+        if (granted.isEmpty() || graceLeft(found, store.life(key), guard.ttl()).isZero()) {
+            return Optional.empty();
+        }
+        return granted.map(own -> own.toBuilder()
+                .term(Math.max(own.term(), lowestTerm()))
+                .incarnation("")
+                .queue(List.of())
+                .build());
     }
 
     private Transition<HeartbeatResult> judge(LeaseRecord record) {

@@ -8,6 +8,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,16 +23,22 @@ final class OwnAttempts {
      * @param sent when its last confirmed heartbeat was sent, or else its first grant
      * @param joined when it joined a queue. All who stand behind it joined later
      * @param followsOther whether another holder had the key just before
+     * @param record the last one that named it
      */
-    private record Own(@Nullable Long sent, @Nullable Long joined, boolean followsOther, boolean isShortLived) {
-        static final Own NEW = new Own(null, null, false, false);
+    private record Own(
+            @Nullable Long sent,
+            @Nullable Long joined,
+            boolean followsOther,
+            boolean isShortLived,
+            @Nullable LeaseRecord record) {
+        static final Own NEW = new Own(null, null, false, false, null);
 
         Own sentAt(@Nullable Long nanos) {
-            return new Own(nanos, joined, followsOther, isShortLived);
+            return new Own(nanos, joined, followsOther, isShortLived, record);
         }
 
         Own joinedAt(long nanos) {
-            return new Own(sent, nanos, followsOther, isShortLived);
+            return new Own(sent, nanos, followsOther, isShortLived, record);
         }
     }
 
@@ -54,7 +61,7 @@ final class OwnAttempts {
     /** A request of the attempt is about to be decided. Returns whether nothing was known of it. */
     boolean begins(AcquireRequest request) {
         return request.attributes().containsKey(LeaseSpec.SHORT_LIVED)
-                ? all.putIfAbsent(request.leaseId(), new Own(null, null, false, true)) == null
+                ? all.putIfAbsent(request.leaseId(), new Own(null, null, false, true, null)) == null
                 : !all.containsKey(request.leaseId());
     }
 
@@ -90,6 +97,17 @@ final class OwnAttempts {
         return sent != null && sent - nanos < 0;
     }
 
+    /** The record names an attempt of this process. It is kept in case the server loses it. */
+    void named(LeaseRecord record) {
+        all.computeIfPresent(
+                record.leaseId().orElseThrow(),
+                (same, own) -> new Own(own.sent, own.joined, own.followsOther, own.isShortLived, record));
+    }
+
+    Optional<LeaseRecord> recordOf(LeaseId leaseId) {
+        return Optional.ofNullable(of(leaseId).record);
+    }
+
     void ended(LeaseId leaseId) {
         all.remove(leaseId);
     }
@@ -109,7 +127,7 @@ final class OwnAttempts {
     }
 
     void followsOther(LeaseId leaseId) {
-        change(leaseId, own -> new Own(own.sent, own.joined, true, own.isShortLived));
+        change(leaseId, own -> new Own(own.sent, own.joined, true, own.isShortLived, own.record));
     }
 
     /** Whether another holder had the key just before this lease. */

@@ -49,6 +49,7 @@ final class Protocol {
     final RecordCache records;
     final ExpiryTracker expiry;
     final IdempotentRetries retries;
+    final GracePeriod grace;
     final OwnSessions sessions;
     final ShortLivedKeys shortLived;
 
@@ -69,6 +70,7 @@ final class Protocol {
         this.records = new RecordCache(settings, attempts);
         this.expiry = new ExpiryTracker(settings);
         this.retries = new IdempotentRetries(settings.mayRepeat);
+        this.grace = new GracePeriod(store, clock, retries);
         this.sessions = new OwnSessions(settings, attempts);
         this.createsFirst = settings.createsFirst;
         this.mayHaveForgotten = settings.traits.capabilities().contains(Capability.FORGETS_KEYS)
@@ -235,7 +237,7 @@ final class Protocol {
             private Optional<LeaseId> sentFor = Optional.empty();
 
             @Override
-            Transition<Optional<LeaseRecord>> decide(Found found) {
+            Transition<Optional<LeaseRecord>> decide(Found found) throws InterruptedException {
                 LeaseRecord record = found.record();
                 boolean isDone = record.revoked()
                         .filter(act -> act.at().equals(now) && act.who().equals(order.who()))
@@ -250,7 +252,9 @@ final class Protocol {
                 }
                 Life life = store.life(key);
                 Optional<LeaseRecord> next = LeaseRules.revoke(
-                                grantable(record), order, new Moment(Duration.ZERO, now, life.leastGeneration(record)))
+                                grantable(record, life),
+                                order,
+                                new Moment(Duration.ZERO, now, life.leastGeneration(record)))
                         .next()
                         .map(revoked -> inThisLife(record, revoked, life));
                 return new Transition<>(next, next);
@@ -316,13 +320,6 @@ final class Protocol {
                     "one written in " + record.incarnation() + ", so the store was restored from a copy",
                     incarnation + ", or a term above " + record.term());
         }
-    }
-
-    /** Without its queue if the record is of another life: the generation that a release would grant may have been given before. */
-    LeaseRecord grantable(LeaseRecord record) {
-        return isOfAnotherLife(record) && !record.queue().isEmpty()
-                ? record.toBuilder().queue(List.of()).build()
-                : record;
     }
 
     /** Names the present life of the back end in a record that belongs to it: a new grant, or a term above those before. */

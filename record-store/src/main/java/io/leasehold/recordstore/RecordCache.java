@@ -44,6 +44,9 @@ final class RecordCache {
         boolean isOwn = record.leaseId()
                 .filter(id -> attempts.issued(id) || attempts.waited(id))
                 .isPresent();
+        if (isOwn) {
+            attempts.named(record);
+        }
         (isOwn ? ownRecords : records).put(record.key(), new Known(record, version));
         (isOwn ? records : ownRecords).invalidate(record.key());
     }

@@ -540,6 +540,61 @@ public interface RecordStore extends AutoCloseable {
     }
 
     /**
+     * Tells how a life began, so that a grace period can follow one that may have lost grants. It is asked about once for each life. A store that
+     * implements this applies a holder's write-back on any server: that write changes the generation, has a beat above 0, and names no life.
+     *
+     * @return empty if another life has answered
+     * @throws Exception if there is no answer
+     * @hidden
+     */
+    @Internal
+    default Optional<Origin> origin(String key, Life life, Duration timeout) throws Exception {
+        return Optional.of(Origin.withoutGracePeriod(""));
+    }
+
+    /**
+     * Asks to be told when a server may have a new life. The listener does not block.
+     *
+     * @hidden
+     */
+    @Internal
+    default void onNewLife(Runnable listener) {}
+
+    /**
+     * How a life began. Times are microseconds on the server's clock.
+     *
+     * @param began a time at which the life had begun. It may be too late, but never too early
+     * @param now when the server told this, or earlier
+     * @param whyNoGracePeriod for operators, with {@link Loss#IGNORED}; empty if there is nothing to say
+     * @hidden
+     */
+    @Internal
+    record Origin(Loss loss, long began, long now, String whyNoGracePeriod) {
+
+        /** Whether the life lacks grants of the one before. */
+        public enum Loss {
+            /** It may. */
+            POSSIBLE,
+            /** This client has no sign of that, but another one may have left a note. */
+            UNKNOWN,
+            /** This client knows that it does not, although others would suspect it. */
+            RULED_OUT,
+            /** The server does not tell, or the user does not want a grace period. */
+            IGNORED
+        }
+
+        /** Of a server that tells. */
+        public Origin(Loss loss, long began, long now) {
+            this(loss, began, now, "");
+        }
+
+        /** {@return the origin of a life that gets no grace period} */
+        public static Origin withoutGracePeriod(String why) {
+            return new Origin(Loss.IGNORED, 0, 0, why);
+        }
+    }
+
+    /**
      * Tells whether other clients can see a write before it is as durable as this store promises, as on Redis with replicas. Then no client uses a
      * grant that it has only seen: it calls {@link #confirm} first. Does not block.
      */
@@ -587,6 +642,16 @@ public interface RecordStore extends AutoCloseable {
             }
             long least = last.incarnation().equals(id) ? 1 : Math.max(floor, last.generation() + MISSED_GRANTS);
             return Math.max(least, start);
+        }
+
+        /**
+         * {@return whether this life has made the record's last grant, so that it lacks no later one} True if the back end does not tell.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean hasGranted(LeaseRecord last) {
+            return id.isEmpty() || leastGeneration(last) <= last.generation();
         }
 
         /** Changes whenever the server may have lost writes; empty if the back end does not tell. */

@@ -38,14 +38,15 @@ final class ReleaseCall extends CasLoop<ReleaseResult> {
     }
 
     @Override
-    Transition<ReleaseResult> decide(Found found) {
+    Transition<ReleaseResult> decide(Found found) throws InterruptedException {
         LeaseRecord record = found.record();
         Life life = store.life(key);
         LeaseRecord joined = joiner.filter(any -> names(record))
                 .map(next -> next.addTo(record))
                 .orElse(record);
+        LeaseRecord grantable = names(record) ? grantable(joined, life) : record;
         Transition<ReleaseResult> transition =
-                LeaseRules.release(protocol.grantable(joined), request, moment(Duration.ZERO, record, life));
+                LeaseRules.release(grantable, request, moment(Duration.ZERO, record, life));
         return new Transition<>(
                 transition.next().map(next -> protocol.inThisLife(record, withWholeTurn(record, marked(next)), life)),
                 transition.result());

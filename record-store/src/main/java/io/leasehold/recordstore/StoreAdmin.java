@@ -6,7 +6,9 @@ import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.Forgotten;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseRecord;
+import io.leasehold.Watch;
 import io.leasehold.internal.CachedLowestTerm;
+import io.leasehold.internal.GracePeriods;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What operators may do to the leases in a store. Thread-safe. */
-final class StoreAdmin implements LeaseAdmin, CachedLowestTerm {
+final class StoreAdmin implements LeaseAdmin, CachedLowestTerm, GracePeriods {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreAdmin.class);
 
@@ -129,6 +131,17 @@ final class StoreAdmin implements LeaseAdmin, CachedLowestTerm {
     @Override
     public Optional<Long> cachedLowestTerm() {
         return protocol.records.recall(CLEANUP).map(known -> known.record().term());
+    }
+
+    @Override
+    public Status gracePeriod(Duration timeout) throws InterruptedException {
+        requireOpen.run();
+        return protocol.grace.gracePeriod(timeout);
+    }
+
+    @Override
+    public Watch watchEpoch(Runnable mayBeNew) {
+        return protocol.grace.watchEpoch(mayBeNew);
     }
 
     private static long requireTerm(long term) {

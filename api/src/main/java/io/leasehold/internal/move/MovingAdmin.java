@@ -3,6 +3,7 @@ package io.leasehold.internal.move;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.GracePeriods;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** What operators may do through a client that moves. After the switch, all of it concerns the new store alone. Thread-safe. */
-final class MovingAdmin implements LeaseAdmin {
+final class MovingAdmin implements LeaseAdmin, GracePeriods {
 
     private final Stores stores;
     private final MovingView view;
@@ -118,6 +119,14 @@ final class MovingAdmin implements LeaseAdmin {
     @Override
     public Optional<Instant> serverTime(Duration timeout) throws InterruptedException {
         return deciding().serverTime(timeout);
+    }
+
+    @Override
+    public Status gracePeriod(Duration timeout) throws InterruptedException {
+        Status ofNew = stores.next.ask(client -> GracePeriods.of(client, timeout));
+        return ofNew.left().isZero() && stores.current().needsOldStore()
+                ? stores.old().ask(client -> GracePeriods.of(client, timeout))
+                : ofNew;
     }
 
     @Override

@@ -4,11 +4,14 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.internal.shutdown.RecipeWait;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
@@ -42,14 +45,15 @@ public final class Waits {
     }
 
     /** Repeats a step until the deadline while the store does not answer, or while leases are lost before the application has them. */
-    public static <T> T retrying(LeaseClient client, Deadline wait, Step<T> step) throws InterruptedException {
+    public static <T> T retrying(LeaseClient client, LeaseSpec spec, Deadline wait, Step<T> step)
+            throws InterruptedException {
         Backoff backoff = newBackoff();
         while (true) {
             RecipeWait running = RecipeWait.begin(client, () -> {});
             try (running) {
                 return step.run();
             } catch (RuntimeException e) {
-                await(timer(client, pauseAfter(e, wait, backoff)));
+                await(timer(client, pauseAfter(e, spec, wait, backoff)));
             }
         }
     }
@@ -59,7 +63,11 @@ public final class Waits {
     }
 
     /** The pause until a step that has failed is repeated. Throws what the caller gets if it is not. */
-    public static Duration pauseAfter(RuntimeException error, Deadline wait, Backoff backoff) {
+    public static Duration pauseAfter(RuntimeException error, LeaseSpec spec, Deadline wait, Backoff backoff) {
+        Optional<InGracePeriod> grace = InGracePeriod.toStayFor(spec, error);
+        if (grace.isPresent()) {
+            return Durations.min(backoff.next(), grace.get().left());
+        }
         boolean isLoss = error instanceof LeaseLostException;
         boolean mayPass =
                 isLoss || error instanceof LeaseUnavailableException || error instanceof LeaseOutcomeUnknownException;

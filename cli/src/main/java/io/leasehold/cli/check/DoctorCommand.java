@@ -13,6 +13,7 @@ import io.leasehold.cli.base.Arguments;
 import io.leasehold.cli.base.ExitCode;
 import io.leasehold.cli.base.ProviderCommand;
 import io.leasehold.cli.base.TermLoss;
+import io.leasehold.internal.GracePeriods;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -101,6 +102,7 @@ public final class DoctorCommand extends ProviderCommand {
         Arguments.requireAtLeast(MIN_RUN, "--for", length);
         Measurement measured;
         List<String> notOffered;
+        GracePeriods.Status grace;
         try (LeaseClient client = client(uri).listener(this::observe).open()) {
             Optional<LeaseAdmin> admin = adminOf(client);
             notOffered = client.isLockService() ? NEEDS_RECORDS : admin.isEmpty() ? NEEDS_ADMIN : List.of();
@@ -112,6 +114,13 @@ public final class DoctorCommand extends ProviderCommand {
                                 .filter(cleanup -> cleanup.term() > 1)
                                 .isPresent()) {
                     TermLoss.warn(console, "the store", client);
+                }
+                grace = GracePeriods.of(client, TIMEOUT);
+                if (!grace.left().isZero()) {
+                    console.tell(
+                            "waiting for the grace period after a failover or restart, which ends in "
+                                    + Durations.rounded(grace.left()) + ". This is no outage",
+                            Map.of("warning", "GracePeriod"));
                 }
                 measured = measure(client, admin, advice);
             } catch (LeaseException e) {
@@ -126,6 +135,10 @@ public final class DoctorCommand extends ProviderCommand {
         if (!notOffered.isEmpty()) {
             result.put(json ? "notOffered" : "not offered", json ? notOffered : String.join(", ", notOffered));
         }
+        grace.whyNever()
+                .ifPresent(why -> result.put(
+                        json ? "noGracePeriod" : "no grace period",
+                        why + ". A key can have two holders after the server has lost grants"));
         if (json) {
             console.json(result);
         } else {

@@ -23,7 +23,7 @@ public final class ServerLife {
      * An answer of the server.
      *
      * @param id of the server
-     * @param sinceNanos when this id was first told
+     * @param sinceNanos when this id and this start were first told
      * @param micros its time
      * @param believedMicros its time, as far as ours allows
      * @param atNanos when it told this
@@ -61,7 +61,8 @@ public final class ServerLife {
         long elapsed = (now - last.atNanos()) / 1_000;
         // a hundredth more than our clock, so that it can catch up with a server's clock that is a little faster
         long believed = isSame ? Math.min(micros, last.believedMicros() + elapsed + elapsed / 100) : micros;
-        last = new Told(id, isSame ? last.sinceNanos() : now, micros, believed, now, startMicros);
+        boolean isSameLife = isSame && startMicros == last.startMicros();
+        last = new Told(id, isSameLife ? last.sinceNanos() : now, micros, believed, now, startMicros);
     }
 
     /**

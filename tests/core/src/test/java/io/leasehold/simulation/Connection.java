@@ -36,6 +36,8 @@ final class Connection implements RecordStore {
     private int freeConnections = Integer.MAX_VALUE;
     private long highestVersion = 1;
     private int stepsBack;
+    private boolean knewFormerLife;
+    private Runnable onNewLife = () -> {};
 
     Connection(World world, Machine machine) {
         this.world = world;
@@ -43,7 +45,7 @@ final class Connection implements RecordStore {
         this.scenario = world.scenario;
         this.machine = machine;
         this.life = new ServerLife(machine);
-        life.tells(server.epoch(), server.micros());
+        life.tells(server.epoch(), server.micros(), server.startMicros());
         stepsBack = server.stepsBack();
     }
 
@@ -264,7 +266,12 @@ final class Connection implements RecordStore {
             throw new IOException(what + " timed out after " + timeout);
         }
         Answer<T> answer = first.join().orElseThrow();
+        String before = life.now().name();
         life.tells(answer.epoch(), answer.micros(), answer.startMicros());
+        if (scenario.hasEpochs && !life.now().name().equals(before)) {
+            knewFormerLife = true;
+            onNewLife.run();
+        }
         stepsBack = answer.stepsBack();
         return answer.value();
     }
@@ -272,6 +279,20 @@ final class Connection implements RecordStore {
     @Override
     public Life life(String key) {
         return scenario.hasEpochs ? life.now() : Life.ENDLESS;
+    }
+
+    @Override
+    public Optional<Origin> origin(String key, Life asked, Duration timeout) throws IOException {
+        if (!scenario.hasGracePeriod) {
+            return Optional.of(Origin.withoutGracePeriod(""));
+        }
+        Origin origin = call("origin", timeout, () -> server.origin(knewFormerLife));
+        return Optional.of(origin).filter(any -> life.now().name().equals(asked.name()));
+    }
+
+    @Override
+    public void onNewLife(Runnable listener) {
+        onNewLife = listener;
     }
 
     @Override

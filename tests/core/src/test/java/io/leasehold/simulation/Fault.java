@@ -1,7 +1,6 @@
 package io.leasehold.simulation;
 
 import io.leasehold.HolderId;
-import io.leasehold.LeaseAdmin;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -57,7 +56,7 @@ enum Fault {
                 restart(
                         world,
                         world.scenario.hasEpochs && !world.server.isClockBehind() ? ttl * chance.among(0.01, 0.3) : 0);
-            case DELETE_SESSIONS -> world.server.keys(LeaseAdmin.SESSIONS).forEach(world.server::deleteByHand);
+            case DELETE_SESSIONS -> world.server.sessions().forEach(world.server::deleteByHand);
             case STORM -> storm(world);
         }
     }
@@ -84,12 +83,17 @@ enum Fault {
         double down = world.scenario.ttl * world.chance.among(0.01, 0.2, 1);
         // the SQL store gives no token ahead of the clock
         boolean keepsEpoch = lost > 0 && world.server.leadOfTokens() < down && world.chance.of(0.5);
+        world.server.tellsBegin = down != world.scenario.ttl * 0.2;
         (keepsEpoch ? world.server.recover(down, lost) : world.server.restart(down, lost))
-                .forEach(world.safety::wentBack);
+                .forEach(world.safety::lostWrites);
         if (keepsEpoch) {
             world.count("crashes that keep the epoch");
         }
         world.progress.disturb(down + world.scenario.ttl / 4 + 3); // requests time out, and clients pause after that
+        if (world.scenario.hasGracePeriod && world.server.mayHaveLost()) {
+            world.count("grace periods");
+            world.progress.disturb(down + world.scenario.ttl / 4 + 3 + 1.3 * world.scenario.expiry());
+        }
         if (lost > 0) {
             world.progress.wentBack();
             world.operator.repeatTerm();

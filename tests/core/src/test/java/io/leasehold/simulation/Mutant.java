@@ -90,6 +90,38 @@ enum Mutant {
             "recordstore/ExpiryTracker.java", "Durations.min(stored.age(),", "Durations.max(stored.age(),"),
     WALL_CLOCKS_DELAY_A_RUNNING_CLIENT(
             "recordstore/ExpiryTracker.java", "Durations.max(sinceFirstAnswer, byWallClocks)", "byWallClocks"),
+    NO_GRACE_PERIOD("recordstore/AcquireCall.java", "if (!left.isZero()) {", "if (false) {"),
+    GRACE_PERIOD_OF_HALF_A_TTL("recordstore/GracePeriod.java", "ttl.minus(age)", "ttl.dividedBy(2).minus(age)"),
+    GRACE_PERIOD_NEVER_ENDS("recordstore/GracePeriod.java", "ttl.minus(age)", "ttl"),
+    RELEASE_GRANTS_IN_THE_GRACE_PERIOD(
+            "recordstore/CasLoop.java", "&& graceLeft(record, life, record.queue().get(0).ttl()).isZero()", ""),
+    OLD_TURN_CONFIRMED_IN_THE_GRACE_PERIOD(
+            "recordstore/AcquireCall.java",
+            "isOfHolder(record) && record.leaseId().filter(attempts::issued).isPresent()",
+            "isOfHolder(record)"),
+    HOLD_REFUSED_IN_THE_GRACE_PERIOD("recordstore/AcquireCall.java", "&& !isOfValidLease(record)", ""),
+    REFUSAL_RESTS_ON_A_REMEMBERED_RECORD(
+            "recordstore/CasLoop.java", "if (isRead || InGracePeriod", "if (true || InGracePeriod"),
+    NOTE_NOT_WRITTEN("recordstore/EpochNote.java", "if (write(key,", "if (true || write(key,"),
+    NOTE_TELLS_NO_AGE("recordstore/EpochNote.java", "? NOTHING_LOST : byBoth", "? NOTHING_LOST : origin.began()"),
+    NOTE_OF_A_FORMER_EPOCH_IGNORED(
+            "recordstore/EpochNote.java",
+            "timeIn(key, noted));",
+            "life.name().equals(noted.get(EPOCH)) ? timeIn(key, noted) : 0);"),
+    NO_WRITE_BACK("recordstore/HeartbeatCall.java", "if (granted.isEmpty() ||", "if (true ||"),
+    WRITE_BACK_WITHOUT_A_GRACE_PERIOD(
+            "recordstore/HeartbeatCall.java", "|| graceLeft(found, store.life(key), guard.ttl()).isZero()", ""),
+    WRITE_BACK_IGNORES_THE_LOWEST_TERM(
+            "recordstore/HeartbeatCall.java", "Math.max(own.term(), lowestTerm())", "own.term()"),
+    WRITE_BACK_UNDOES_A_REVOCATION("recordstore/HeartbeatCall.java", "own -> found.revoked().isEmpty()", "own -> true"),
+    HOLD_NOT_WRITTEN_BACK(
+            "client/Releaser.java", "return found.generation() <", "return false && found.generation() <"),
+    NO_HEARTBEAT_AT_A_NEW_EPOCH("client/HeldLeases.java", "leases.values().forEach(keepAlive::heartbeatNow);", ""),
+    NO_SHARED_HEARTBEAT_AT_A_NEW_EPOCH("client/HeldLeases.java", "keepAlive.heartbeatGroupsNow();", ""),
+    IDLE_CLIENT_LEAVES_NO_NOTE(
+            "client/ProviderConnection.java", "threads.request(() -> learnGracePeriod(periods));", ""),
+    NOBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "toStayFor(caller.spec, error)", "causeOf(null)"),
+    EVERYBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "toStayFor(caller.spec, error)", "causeOf(error)"),
     // see TermSchedules
     LOWEST_TERM_NOT_FOLLOWED("client/Terms.java", "spec.followsLowestTerm() ? known.get() : own", "own"),
     NAMED_TERM_FOLLOWS_THE_LOWEST(

@@ -35,6 +35,10 @@ final class Safety {
     private final Map<String, Long> forgottenTerms = new HashMap<>();
 
     private long lowestTerm = 1;
+
+    /** The leases whose grants a failover has lost, and which only the grace period protects. */
+    private final Set<LeaseId> forgotten = new HashSet<>();
+
     private double wentBackAt = -Scenario.FOREVER;
 
     /** A lease whose work has not ended. */
@@ -79,7 +83,14 @@ final class Safety {
         Hold hold = new Hold(node, lease, spec);
         holds.put(id, hold);
         hold.notePromise();
-        if (!waived.contains(id) && !names(world.server.record(lease.key()), id)) {
+        if (forgotten.contains(id)) {
+            List.copyOf(holds.values()).stream()
+                    .filter(other -> other != hold && other.lease.key().equals(lease.key()))
+                    .filter(other ->
+                            other.lease.token().generation() > lease.token().generation())
+                    .filter(other -> !forgotten.contains(other.lease.fence().leaseId()))
+                    .forEach(other -> checkForgotten(hold, world.server.record(lease.key())));
+        } else if (!waived.contains(id) && !names(world.server.record(lease.key()), id)) {
             hold.requireOver("the record does not name it");
         }
     }
@@ -130,10 +141,53 @@ final class Safety {
             world.fail(Check.RECORD, "%s is free, and somebody waits", after.key());
         }
         after.revoked().ifPresent(this::checkRevocation);
-        if (!after.leaseId().equals(before.leaseId())) {
+        if (Server.isWriteBack(before, after)) {
+            checkWriteBack(before, after);
+        } else if (!after.leaseId().equals(before.leaseId())) {
             before.leaseId().ifPresent(id -> checkEnd(id, before, after));
             after.leaseId().ifPresent(id -> checkGrant(id, before, after));
         }
+        boolean isUsable = after.namesLease()
+                && !Server.isWriteBack(before, after)
+                && (after.generation() != before.generation()
+                        || (before.beat() == 0 && !before.claim().isZero() && after.beat() > 0));
+        if (isUsable) {
+            List.copyOf(holds.values()).stream()
+                    .filter(hold -> hold.lease.key().equals(after.key()))
+                    .filter(hold -> forgotten.contains(hold.lease.fence().leaseId()))
+                    .filter(hold -> !names(after, hold.lease.fence().leaseId()))
+                    .forEach(hold -> checkForgotten(hold, after));
+        }
+    }
+
+    /** The key has a new holder. The guarantees allow that only if its ttl is shorter than that of the forgotten one. */
+    private void checkForgotten(Hold hold, LeaseRecord granted) {
+        LeaseId id = hold.lease.fence().leaseId();
+        if (granted.ttl().compareTo(hold.spec.ttl().plus(hold.spec.lockDelay())) < 0 || isReclaim(hold, granted)) {
+            waived.add(id);
+        } else if (!waived.contains(id)) {
+            hold.requireOver("the server has lost it, and granted the key again");
+        }
+    }
+
+    private static boolean isReclaim(Hold hold, LeaseRecord granted) {
+        return hold.spec.holder().isPresent() && hold.spec.holder().equals(granted.holder());
+    }
+
+    private void checkWriteBack(LeaseRecord before, LeaseRecord after) {
+        world.count("grants written back");
+        String key = after.key();
+        if (!granted.getOrDefault(key, Set.of()).contains(after.leaseId().orElseThrow())
+                || after.generation() < before.generation()) {
+            world.fail(Check.TOKENS, "%s is written back over generation %d", after, before.generation());
+        }
+        if (after.grantedTerm() < Math.max(before.term(), lowestTerm)) {
+            world.fail(Check.TOKENS, "%s is written back below a raised term", key);
+        }
+        if (before.revoked().isPresent() && !before.revoked().equals(after.revoked())) {
+            world.fail(Check.REVOCATION, "a write-back has undone %s", before.revoked());
+        }
+        before.leaseId().ifPresent(id -> checkEnd(id, before, after));
     }
 
     private void checkRevocation(LeaseRecord.Revocation act) {
@@ -191,12 +245,21 @@ final class Safety {
         }
     }
 
+    /** A failover has lost writes of the key. If all clients keep the grace period, each lease keeps its promises. */
+    void lostWrites(String key) {
+        wentBack(key, world.scenario.hasGracePeriod && world.code.size() == 1 ? forgotten : waived);
+    }
+
     /** The server has lost writes of the key. A lease whose grant has survived keeps its promises. */
     void wentBack(String key) {
+        wentBack(key, waived);
+    }
+
+    private void wentBack(String key, Set<LeaseId> lostGrants) {
         LeaseRecord now = world.server.record(key);
         granted.getOrDefault(key, Set.of()).stream()
                 .filter(id -> !names(now, id))
-                .forEach(waived::add);
+                .forEach(lostGrants::add);
         wentBackAt = world.time.now();
         givenUp.clear();
         revocations.clear();

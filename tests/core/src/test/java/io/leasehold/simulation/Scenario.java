@@ -35,6 +35,10 @@ final class Scenario {
     Notifies notifies = Notifies.MAILBOX;
     boolean hasAges;
     boolean hasEpochs;
+
+    /** Whether a store with epochs tells how they began. */
+    boolean hasGracePeriod;
+
     boolean forgetsKeys = true;
     boolean refusalsShowRecord = true;
 

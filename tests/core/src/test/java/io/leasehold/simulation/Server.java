@@ -3,6 +3,7 @@ package io.leasehold.simulation;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import io.leasehold.Watch;
+import io.leasehold.recordstore.RecordStore.Origin;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.spi.LeaseRules;
@@ -26,6 +27,8 @@ final class Server {
     /** In {@link Version#note}: waiters have joined beside the record whom the writer of this version has not seen. */
     private static final String UNSEEN = "?";
 
+    static final String NOTE = LeaseAdmin.SESSIONS + "life-0";
+
     private final World world;
     private final Map<String, Row> rows = new LinkedHashMap<>();
     private final Map<String, List<Watcher>> watchers = new HashMap<>();
@@ -40,6 +43,15 @@ final class Server {
     private int stepsBack;
     private double downUntil = -1;
     private Predicate<String> locked = key -> false;
+    private boolean mayHaveLost;
+    private Optional<Row> noteAtLoss = Optional.empty();
+
+    /** Whether a new client can tell that the last epoch may lack writes. */
+    boolean tellsLoss = true;
+
+    /** Whether the server knows when its epoch began. Redis and MySQL do not after a takeover. */
+    boolean tellsBegin = true;
+
     long requests;
 
     /**
@@ -127,6 +139,11 @@ final class Server {
         epoch--;
     }
 
+    /** Whether its next epoch or the present one has a grace period. */
+    boolean mayHaveLost() {
+        return mayHaveLost;
+    }
+
     boolean isUp() {
         return world.time.now() >= downUntil;
     }
@@ -161,6 +178,12 @@ final class Server {
         return rows.keySet().stream().filter(key -> key.startsWith(prefix)).toList();
     }
 
+    List<String> sessions() {
+        return keys(LeaseAdmin.SESSIONS).stream()
+                .filter(key -> !key.equals(NOTE))
+                .toList();
+    }
+
     boolean has(String key, Version expected) {
         return row(key).map(Row::version).orElse(0L) == expected.number();
     }
@@ -173,11 +196,11 @@ final class Server {
     Optional<Version> write(Version expected, LeaseRecord sent, long knownStart, boolean ignoresStart) {
         String key = sent.key();
         LeaseRecord before = record(key);
-        boolean isForOtherEpoch = world.scenario.hasEpochs
-                && sent.generation() != before.generation()
-                && !sent.incarnation().equals(epoch());
+        boolean isGrant = sent.generation() != before.generation() && !isWriteBack(before, sent);
+        boolean isForOtherEpoch =
+                world.scenario.hasEpochs && isGrant && !sent.incarnation().equals(epoch());
         boolean isBeforeStart = !ignoresStart
-                && sent.generation() != before.generation()
+                && isGrant
                 && (knownStart != startMicros || (sent.namesLease() && sent.generation() < knownStart));
         if (!has(key, expected) || expected.note().equals(UNSEEN) || isForOtherEpoch || isBeforeStart) {
             return Optional.empty();
@@ -198,6 +221,18 @@ final class Server {
             notifyWatchers(next);
         }
         return Optional.of(new Version(Long.toString(next.version()), beside.isEmpty() ? "" : UNSEEN));
+    }
+
+    /** Whether a holder writes a grant again that the server has lost. */
+    static boolean isWriteBack(LeaseRecord before, LeaseRecord after) {
+        return after.generation() != before.generation() && after.namesLease() && after.beat() > 0;
+    }
+
+    /** As a promoted standby, or as a server that has restarted, which a new client cannot tell from a first start. */
+    Origin origin(boolean knewFormerLife) {
+        boolean isLossPossible = mayHaveLost && (tellsLoss || knewFormerLife);
+        long began = tellsBegin ? micros() - (long) ((world.time.now() - downUntil) * 1e6) : micros();
+        return new Origin(isLossPossible ? Origin.Loss.POSSIBLE : Origin.Loss.UNKNOWN, began, micros());
     }
 
     Optional<Version> create(LeaseRecord sent, Version cleanup, long knownStart) {
@@ -262,6 +297,7 @@ final class Server {
     /** Another server takes its place, with these records. */
     void replaceWith(Map<String, Row> copy) {
         epoch++;
+        mayHaveLost = false;
         recent.clear();
         rows.clear();
         rows.putAll(copy);
@@ -293,6 +329,8 @@ final class Server {
     }
 
     private Set<String> goDown(double down, double lost) {
+        // no client has noted the last loss, so only the server can tell of it
+        mayHaveLost = lost > 0 || (mayHaveLost && row(NOTE).equals(noteAtLoss));
         Set<String> keys = new LinkedHashSet<>();
         while (!recent.isEmpty() && recent.getLast().at() > world.time.now() - lost) {
             Undo undo = recent.removeLast();
@@ -304,6 +342,7 @@ final class Server {
             keys.add(undo.key());
         }
         recent.clear();
+        noteAtLoss = row(NOTE);
         downUntil = world.time.now() + down;
         startMicros = Math.min(startMicros, micros() + (long) (down * 1e6)); // this may end an earlier outage early
         world.time.after(

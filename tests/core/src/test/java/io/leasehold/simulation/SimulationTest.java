@@ -136,6 +136,8 @@ class SimulationTest {
                         "waits for admission",
                         "waits for a connection",
                         "crashes that keep the epoch",
+                        "grace periods",
+                        "grants written back",
                         "releases that took a caller along",
                         "late notifications of local turns",
                         "joins beside the record");

@@ -68,6 +68,7 @@ final class World {
         Scenario scenario = Scenario.of(chance);
         scenario.addNewKeys(seed);
         scenario.addThreads(seed);
+        scenario.hasGracePeriod = scenario.hasEpochs && seed % 29 > 2;
         scenario.hasRunningClocks = seed % 23 >= 12;
         scenario.longestCall = seed % 4 == 1 ? scenario.longestCall : Scenario.FOREVER;
         if (seed % 5 == 0) {
@@ -235,7 +236,7 @@ final class World {
         long allowed = (scenario.variesSpecs ? 2 : 1) * counted("processes")
                 + faults * scenario.clients
                 + scenario.otherLeases / 500;
-        int sessions = server.keys(LeaseAdmin.SESSIONS).size();
+        int sessions = server.sessions().size();
         if (sessions > allowed) {
             fail(Check.LEFTOVERS, "%d sessions; allowed are %d", sessions, allowed);
         }
@@ -244,8 +245,9 @@ final class World {
     private void checkLeftovers() {
         long lowestTerm = server.record(LeaseAdmin.CLEANUP).term();
         List<String> records = server.keys("").stream()
-                .filter(key ->
-                        !key.equals(LeaseAdmin.CLEANUP) && server.record(key).term() <= lowestTerm)
+                .filter(key -> !key.equals(LeaseAdmin.CLEANUP)
+                        && !key.equals(Server.NOTE)
+                        && server.record(key).term() <= lowestTerm)
                 .toList();
         if (scenario.forgetsKeys && !records.isEmpty()) {
             fail(Check.LEFTOVERS, "%d records, such as %s", records.size(), server.record(records.get(0)));

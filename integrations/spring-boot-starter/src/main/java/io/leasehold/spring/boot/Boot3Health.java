@@ -20,8 +20,7 @@ class Boot3Health {
         return new AbstractHealthIndicator("the server of the leases does not answer") {
             @Override
             protected void doHealthCheck(Health.Builder health) throws Exception {
-                client.ping();
-                health.up().withDetail("held", client.held().size());
+                health.up().withDetails(HealthDetails.of(client));
             }
         };
     }

@@ -22,8 +22,7 @@ class Boot4Health {
         return new AbstractHealthIndicator("the server of the leases does not answer") {
             @Override
             protected void doHealthCheck(Health.Builder health) throws Exception {
-                client.ping();
-                health.up().withDetail("held", client.held().size());
+                health.up().withDetails(HealthDetails.of(client));
             }
         };
     }

@@ -119,6 +119,9 @@ record StoreChoice(LeaseholdProperties properties, Environment environment, Conf
 
         static ProviderOpener of(DataSource source, Map<String, String> settings) {
             JdbcLeases leases = JdbcLeases.using(source).table(settings.getOrDefault("table", "leasehold"));
+            if ("off".equals(settings.get("grace-period"))) {
+                leases = leases.withoutGracePeriod();
+            }
             String bound = settings.get(MAX_CONNECTIONS.name());
             return bound == null
                     ? leases

@@ -1,0 +1,39 @@
+package io.leasehold.internal;
+
+import io.leasehold.LeaseClient;
+import io.leasehold.Watch;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** A server that may have lost grants makes no new ones for one ttl. A provider's admin tells the client and the operator's tools about that here. */
+@NullMarked
+public interface GracePeriods {
+
+    /**
+     * Whether new locks wait for a grace period.
+     *
+     * @param left for the default ttl, or for a longer one that this client has asked for; zero if none is running
+     * @param whyNever why this server gets no grace period although it can lose grants
+     */
+    record Status(Duration left, Optional<String> whyNever) {
+        public static final Status NONE = new Status(Duration.ZERO, Optional.empty());
+    }
+
+    /** Asks the server, and leaves the note for other clients if that is due. Blocks. */
+    Status gracePeriod(Duration timeout) throws InterruptedException;
+
+    /** Asks to be told when the server may have a new epoch. The listener runs on any thread, and must not block. */
+    default Watch watchEpoch(Runnable mayBeNew) {
+        return Watch.NONE;
+    }
+
+    /** As {@link #gracePeriod}, for any client. */
+    static Status of(LeaseClient client, Duration timeout) throws InterruptedException {
+        try {
+            return client.admin() instanceof GracePeriods periods ? periods.gracePeriod(timeout) : Status.NONE;
+        } catch (UnsupportedOperationException e) { // the provider has no admin
+            return Status.NONE;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.leasehold.jdbc;
+
+import io.leasehold.LeaseAdmin;
+import io.leasehold.jdbc.ServerState.Seen;
+import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.recordstore.RecordStore.Origin;
+import io.leasehold.recordstore.RecordStore.Origin.Loss;
+import io.leasehold.recordstore.spi.KeyNames;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** Asks PostgreSQL, MariaDB or MySQL whether it has taken over from another server, or has restarted without its last commits. Thread-safe. */
+@NullMarked
+final class OriginReader {
+
+    /** A promotion is followed by a checkpoint on the new timeline, whose time has whole seconds. */
+    private static final String PROMOTED_ON_POSTGRESQL =
+            "case when not pg_is_in_recovery() and pg_last_wal_receive_lsn() is not null then coalesce("
+                    + "(select cast(extract(epoch from checkpoint_time) as bigint) * 1000000 + 1000000 from pg_control_checkpoint()"
+                    + " where lpad(upper(to_hex(timeline_id)), 8, '0') = left(pg_walfile_name(pg_current_wal_lsn()), 8)), {now}) end";
+
+    /** These servers show only that another one has written the note or, if there is none, the record of the cleanup. */
+    private static final String PROMOTED_ON_MYSQL =
+            "case when substring_index(coalesce(server, (select server from leasehold where name = ?)), '@', 1) + 0"
+                    + " <> @@server_id then {now} end";
+
+    /** A function is missing, forbidden or not supported, as on a managed service with its own kind of replication. */
+    private static final String REFUSED = "42...|0A000|55000|XX000";
+
+    private static final String NOTE = LeaseAdmin.SESSIONS + "life-0";
+
+    private final boolean isMySql;
+    private final Statements statements;
+    private final ServerState state;
+    private final RowReader reader;
+
+    OriginReader(Database database, Statements statements, ServerState state, RowReader reader) {
+        this.isMySql = database == Database.MYSQL;
+        this.statements = statements;
+        this.state = state;
+        this.reader = reader;
+    }
+
+    /** Reads the row of the note, with one more column: a time at which the server had taken over, or null. */
+    Optional<Origin> read(SqlConnection connection, Life life) throws SQLException {
+        String sql = RowReader.READ.replace(
+                " from (", ", " + (isMySql ? PROMOTED_ON_MYSQL : PROMOTED_ON_POSTGRESQL) + " from (");
+        Object[] names = isMySql
+                ? new Object[] {KeyNames.of(LeaseAdmin.CLEANUP), KeyNames.of(NOTE)}
+                : new Object[] {KeyNames.of(NOTE)};
+        try (PreparedStatement read = statements.prepare(connection, sql, names);
+                ResultSet row = read.executeQuery()) {
+            row.next();
+            state.heard(row);
+            state.requireWritable(); // a standby keeps its name when it takes over, so its answer must not count
+            return state.life().name().equals(life.name()) ? Optional.of(originIn(row, life)) : Optional.empty();
+        } catch (SQLException e) {
+            if (!SqlErrors.hasState(e, REFUSED)) {
+                throw e;
+            }
+            var unused = reader.read(connection, NOTE); // throws if the server refuses more than that question
+            return Optional.of(Origin.withoutGracePeriod("the server does not tell whether it has taken over: "
+                    + SqlErrors.describe(e).lines().findFirst().orElse("")));
+        }
+    }
+
+    private Origin originIn(ResultSet row, Life life) throws SQLException {
+        long now = row.getLong(1);
+        Optional<Seen> former = state.former();
+        if (row.getObject(11) != null) {
+            boolean hasAllCommits = former.filter(Seen::waitsForStandby).isPresent();
+            return new Origin(hasAllCommits ? Loss.RULED_OUT : Loss.POSSIBLE, Math.min(now, row.getLong(11)), now);
+        }
+        if (isMySql
+                && former.filter(seen -> !serverId(seen.life()).equals(serverId(life)))
+                        .isPresent()) {
+            return new Origin(Loss.POSSIBLE, now, now);
+        }
+        if (former.filter(Seen::mayLoseCommits).isPresent() && life.start() > 0) {
+            return new Origin(Loss.POSSIBLE, life.start(), now);
+        }
+        if (row.getString(5) == null) {
+            return new Origin(Loss.UNKNOWN, 0, now); // there is no note to read
+        }
+        return new Origin(Loss.UNKNOWN, isMySql ? now : life.start(), now); // MySQL may have taken over since its start
+    }
+
+    private static String serverId(Life life) {
+        return life.id().split("@", 2)[0];
+    }
+}

@@ -1,0 +1,159 @@
+package io.leasehold.recordstore;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import io.leasehold.Durations;
+import io.leasehold.LeaseAdmin;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.Watch;
+import io.leasehold.internal.GracePeriods;
+import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.recordstore.RecordStore.Origin;
+import io.leasehold.recordstore.RecordStore.Origin.Loss;
+import io.leasehold.spi.Deadline;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a server that may have lost grants from making new ones, until its epoch is as old as the caller's ttl. By then each holder has written its grant
+ * back, or its lease is over. The store tells how its epoch began, and an {@link EpochNote} adds what other clients know. Thread-safe.
+ */
+@NullMarked
+final class GracePeriod implements GracePeriods {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GracePeriod.class);
+    private static final int MAX_EPOCHS = 1_000;
+
+    private final RecordStore store;
+    private final LeaseClock clock;
+    private final IdempotentRetries retries;
+    private final Cache<Epoch, Known> epochs = RecordCache.bounded(MAX_EPOCHS);
+    private final Set<Epoch> logged = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
+    private final AtomicReference<Duration> longestTtl = new AtomicReference<>(LeaseSpec.DEFAULT_TTL);
+
+    /** A server that takes over a second time without a restart has the same name, and is seen anew. */
+    private record Epoch(String name, long seenNanos) {}
+
+    /**
+     * What this client knows of an epoch.
+     *
+     * @param toldNanos when the origin had arrived
+     * @param lostUntil no grant that the server lacks was made or extended after this time of its clock
+     * @param isFinal false as long as the note may move that time further back
+     */
+    private record Known(Origin origin, long toldNanos, long lostUntil, boolean isFinal) {}
+
+    GracePeriod(RecordStore store, LeaseClock clock, IdempotentRetries retries) {
+        this.store = store;
+        this.clock = clock;
+        this.retries = retries;
+        store.onNewLife(() -> listeners.forEach(Runnable::run));
+    }
+
+    /**
+     * How long the key may still have a holder with this ttl whom the server does not know. Sends requests only the first time in an epoch. The cleanup
+     * has no grace period, because two of them at once do no harm.
+     */
+    Duration left(LeaseRecord record, Life life, Duration ttl, Duration timeout) throws InterruptedException {
+        if (life.hasGranted(record) || record.key().equals(LeaseAdmin.CLEANUP)) {
+            return Duration.ZERO;
+        }
+        Duration left = learn(record.key(), life, ttl, timeout)
+                .map(known -> left(known, ttl))
+                .orElse(Duration.ZERO); // the epoch is over, and the next one refuses a grant that names it
+        if (!left.isZero()) {
+            longestTtl.accumulateAndGet(ttl, Durations::max);
+        }
+        return left;
+    }
+
+    private Duration left(Known known, Duration ttl) {
+        if (known.lostUntil() == EpochNote.NOTHING_LOST) {
+            return Duration.ZERO;
+        }
+        Duration age = Duration.of(Math.max(0, known.origin().now() - known.lostUntil()), ChronoUnit.MICROS)
+                .plusNanos(clock.nanoTime() - known.toldNanos());
+        return Durations.max(Duration.ZERO, ttl.minus(age));
+    }
+
+    /** Empty if the epoch is over. */
+    private Optional<Known> learn(String key, Life life, Duration ttl, Duration timeout) throws InterruptedException {
+        Epoch epoch = new Epoch(life.name(), life.seenNanos());
+        Optional<Known> before = Optional.ofNullable(epochs.getIfPresent(epoch));
+        if (before.filter(known -> suffices(known, ttl)).isPresent()) {
+            return before;
+        }
+        Deadline deadline = new Deadline(timeout, clock);
+        Optional<Known> learnt = RecordScan.answerOf("could not learn whether the server has lost grants", () -> {
+            Optional<Known> told = before.isPresent() ? before : ask(key, life, timeout);
+            if (told.isEmpty() || suffices(told.get(), ttl)) {
+                return told;
+            }
+            Known known = told.get();
+            return new EpochNote(store, retries, life, deadline)
+                    .lostUntil(known.origin())
+                    .map(until -> new Known(known.origin(), known.toldNanos(), until, true));
+        });
+        learnt.ifPresent(known -> remember(epoch, known, ttl));
+        return learnt;
+    }
+
+    /** A client that knows more than a new one could find out always leaves the note. Others read it only while the epoch is young. */
+    private boolean suffices(Known known, Duration ttl) {
+        return known.isFinal()
+                || (known.origin().loss() == Loss.UNKNOWN && left(known, ttl).isZero());
+    }
+
+    private Optional<Known> ask(String key, Life life, Duration timeout) throws Exception {
+        return retries.send(timeout, left -> store.origin(key, life, left))
+                .map(origin -> new Known(origin, clock.nanoTime(), origin.began(), origin.loss() == Loss.IGNORED));
+    }
+
+    private void remember(Epoch epoch, Known known, Duration ttl) {
+        epochs.asMap().merge(epoch, known, (first, second) -> first.isFinal() ? first : second);
+        if (!left(known, ttl).isZero() && logged.add(epoch)) {
+            LOG.warn(
+                    "the server has restarted or taken over, and may have lost grants. A grace period has begun, which is no outage:"
+                            + " held leases go on, and new ones with a ttl of {} wait for {}",
+                    Durations.text(ttl),
+                    Durations.rounded(left(known, ttl)));
+        }
+    }
+
+    /** Of a cluster, this asks one master, and adds what it has learnt of the others. */
+    @Override
+    public Status gracePeriod(Duration timeout) throws InterruptedException {
+        String key = LeaseAdmin.CLEANUP;
+        if (store.life(key).equals(Life.ENDLESS)) {
+            return Status.NONE;
+        }
+        Deadline deadline = new Deadline(timeout, clock);
+        var unused = RecordScan.answerOf(
+                "could not ask the server for its epoch", () -> retries.send(timeout, left -> store.read(key, left)));
+        Duration ttl = longestTtl.get();
+        Optional<String> whyNever = learn(key, store.life(key), ttl, deadline.left())
+                .map(known -> known.origin().whyNoGracePeriod())
+                .filter(why -> !why.isEmpty());
+        Duration left = epochs.asMap().values().stream()
+                .filter(Known::isFinal)
+                .map(known -> left(known, ttl))
+                .reduce(Duration.ZERO, Durations::max);
+        return new Status(left, whyNever);
+    }
+
+    @Override
+    public Watch watchEpoch(Runnable mayBeNew) {
+        listeners.add(mayBeNew);
+        return () -> listeners.remove(mayBeNew);
+    }
+}
