@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class AddressTest {
 
-    private static final Address FORMER = new Address(RedisURI.create("first", 6379), 5, Set.of(0, 1), 0);
+    private static final Address FORMER = new Address(RedisURI.create("first", 6379), 5, Set.of(0, 1), 0, 0, Address.Quorum.NOT_ASKED);
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
@@ -26,7 +26,7 @@ class AddressTest {
     void onlyANewerEpochOrANewSetUpReplacesAMaster(
             String situation, String host, int port, long epoch, int sentinel, long millisLater, boolean replaces) {
         long askedNanos = TimeUnit.MILLISECONDS.toNanos(millisLater);
-        Address named = new Address(RedisURI.create(host, port), epoch, Set.of(sentinel), askedNanos);
+        Address named = new Address(RedisURI.create(host, port), epoch, Set.of(sentinel), askedNanos, 0, Address.Quorum.NOT_ASKED);
         assertThat(named.replaces(FORMER)).as(situation).isEqualTo(replaces);
     }
 }
