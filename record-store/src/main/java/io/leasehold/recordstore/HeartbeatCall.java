@@ -14,6 +14,7 @@ import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Extends a lease of this process (rules 4.4, 5.5, 6.1). */
 final class HeartbeatCall extends CasLoop<HeartbeatResult> {
@@ -25,12 +26,16 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
     /** What the record is to name as its session; empty for none. */
     private final String slot;
 
+    /** When the last confirmed heartbeat was sent, as of the start of this call. Another one may write the grant back after this call has read. */
+    private final OptionalLong confirmedNanos;
+
     HeartbeatCall(Protocol protocol, Heartbeat beat, String slot, Duration timeout) {
         super(protocol, "heartbeat", beat.guard().key(), timeout);
         this.beat = beat;
         this.guard = beat.guard();
         this.sessions = protocol.sessions;
         this.slot = slot;
+        this.confirmedNanos = attempts.confirmedNanos(guard.leaseId());
     }
 
     /** If its ttl has passed since the last confirmed heartbeat, the lease is lost without a request, even if nobody has taken the key yet. */
@@ -97,7 +102,9 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
     /** A grant that is missing was not deleted if another server has taken over since it was last confirmed. */
     private HeartbeatResult explained(HeartbeatResult result) {
         Life life = store.life(key);
-        boolean isNewLife = !life.equals(Life.ENDLESS) && attempts.appliedBefore(guard.leaseId(), life.seenNanos());
+        boolean isNewLife = !life.equals(Life.ENDLESS) && confirmedNanos.isPresent()
+                && confirmedNanos.getAsLong() - life.seenNanos() < 0
+                && attempts.issued(guard.leaseId());
         return isNewLife && result instanceof Lost lost && lost.reason() == LossReason.MISSING
                 ? new Lost(LossReason.FAILED_OVER, lost.observed())
                 : result;

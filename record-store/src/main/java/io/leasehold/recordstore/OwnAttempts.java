@@ -9,6 +9,7 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -91,10 +92,10 @@ final class OwnAttempts {
         change(leaseId, own -> own.sent == null || sentNanos - own.sent > 0 ? own.sentAt(sentNanos) : own);
     }
 
-    /** Whether the last confirmed heartbeat of a lease of this process was sent before that time. */
-    boolean appliedBefore(LeaseId leaseId, long nanos) {
+    /** When the last confirmed heartbeat of a lease of this process was sent, or else its grant. */
+    OptionalLong confirmedNanos(LeaseId leaseId) {
         Long sent = of(leaseId).sent;
-        return sent != null && sent - nanos < 0;
+        return sent == null ? OptionalLong.empty() : OptionalLong.of(sent);
     }
 
     /** The record names an attempt of this process. It is kept in case the server loses it. */
