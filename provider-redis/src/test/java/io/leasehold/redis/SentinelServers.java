@@ -9,6 +9,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.sentinel.api.StatefulRedisSentinelConnection;
+import io.lettuce.core.sentinel.api.sync.RedisSentinelCommands;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -119,6 +121,26 @@ final class SentinelServers implements AutoCloseable {
         RedisClient client = RedisClient.create(RedisURI.create("127.0.0.1", sentinelPort));
         try (StatefulRedisSentinelConnection<String, String> connection = client.connectSentinel()) {
             return connection.sync().master(MASTER);
+        } finally {
+            RedisServer.shutDown(client);
+        }
+    }
+
+    /** How many the first sentinel has ever accepted. */
+    long connectionsToSentinel() {
+        return Long.parseLong(onSentinel(redis -> redis.info("stats"))
+                .replaceAll("(?s).*total_connections_received:(\\d+).*", "$1"));
+    }
+
+    /** As an operator does while all servers are healthy. */
+    void orderFailover() {
+        await("the order", () -> "OK".equals(onSentinel(redis -> redis.failover(MASTER))));
+    }
+
+    private String onSentinel(Function<RedisSentinelCommands<String, String>, String> command) {
+        RedisClient client = RedisClient.create(RedisURI.create("127.0.0.1", sentinelPorts.get(0)));
+        try (StatefulRedisSentinelConnection<String, String> connection = client.connectSentinel()) {
+            return command.apply(connection.sync());
         } finally {
             RedisServer.shutDown(client);
         }

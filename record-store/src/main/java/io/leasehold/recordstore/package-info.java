@@ -12,6 +12,7 @@
  *   <li><b>From a call to reads and writes:</b> {@code Protocol}, {@code CasLoop}, {@code IdempotentRetries}.
  *   <li><b>The calls:</b> {@code AcquireCall}, {@code FirstAttempt}, {@code FirstGrant}, {@code HeartbeatCall}, {@code ReleaseCall}, {@code Joiner}.
  *   <li><b>What a provider has seen and sent:</b> {@code RecordCache}, {@code ExpiryTracker}, {@code OwnAttempts}, {@code NotificationFilter}.
+ *   <li><b>After a failover:</b> {@code GracePeriod}, {@code EpochNote}.
  *   <li><b>Shared heartbeats:</b> {@code Session}, {@code OwnSession}, {@code OwnSessions}.
  *   <li><b>Administration and deletion:</b> {@code StoreAdmin}, {@code RecordScan}, {@code Cleanup}, {@code FloorCall}, {@code ShortLivedKeys}.
  * </ul>

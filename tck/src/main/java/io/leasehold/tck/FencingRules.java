@@ -17,8 +17,11 @@ import io.leasehold.Lease.LeaseState;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.LossReason;
 import io.leasehold.ProviderContext;
+import io.leasehold.internal.GracePeriods;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
@@ -34,6 +37,7 @@ import io.leasehold.tck.internal.plan.Lane;
 import io.leasehold.tck.internal.plan.OnLockServices;
 import io.leasehold.tck.internal.plan.ShortRun;
 import io.leasehold.testing.FlakyProvider.Verb;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -243,7 +247,19 @@ interface FencingRules {
         kit.fixture().copyData();
         lost.release(lost.takeOver(key));
         kit.fixture().putBackOlderData();
-        kit.client("after").tryAcquire(key);
+        KitClient after = kit.client("after");
+        requireNoGrantInGracePeriod(kit, after);
+        after.tryAcquire(key);
+    }
+
+    /** A provider that reports a grace period grants no key whose holder it may have lost. */
+    private static void requireNoGrantInGracePeriod(Kit kit, KitClient client) {
+        Duration left = Unchecked.call(() -> GracePeriods.of(client.leases(), kit.timeout())).left();
+        if (left.compareTo(LeaseSpec.DEFAULT_TTL.dividedBy(2)) > 0) {
+            assertThat(catchThrowable(() -> client.tryAcquireNow(kit.key("forgotten"), LeaseSpec.DEFAULT_TTL)))
+                    .as("an acquire with %s of the grace period left", left)
+                    .isInstanceOf(LeaseUnavailableException.class);
+        }
     }
 
     /** Of three grants, the gate refuses the older ones once it has seen a newer one, in every order of their passes. */

@@ -15,10 +15,12 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.history.Actor;
 import io.leasehold.history.Entry;
 import io.leasehold.history.Kind;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Reclaim;
@@ -193,6 +195,16 @@ final class KitClient implements AutoCloseable {
     }
 
     AcquireResult tryAcquire(String key, Duration ttl) {
+        try {
+            return tryAcquireNow(key, ttl);
+        } catch (LeaseUnavailableException e) { // an earlier fault may have begun a grace period
+            kit.pass(InGracePeriod.causeOf(e).orElseThrow(() -> e).left().plus(ttl.dividedBy(10)));
+            return tryAcquireNow(key, ttl);
+        }
+    }
+
+    /** As {@link #tryAcquire}, but it throws during a grace period. */
+    AcquireResult tryAcquireNow(String key, Duration ttl) {
         AcquireResult result = acquire(request(key, generation(key)).withTtl(ttl));
         for (int i = 0; i < ATTEMPTS && result instanceof AcquireResult.Spent spent; i++) {
             result = acquire(request(key, spent.record().generation()).withTtl(ttl));

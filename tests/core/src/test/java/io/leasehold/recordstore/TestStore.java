@@ -59,6 +59,11 @@ final class TestStore implements RecordStore {
     /** Which life of the back end answers now. */
     Life life = Life.ENDLESS;
 
+    Origin origin = Origin.withoutGracePeriod("");
+
+    /** What happens while the answer to a read is on its way. */
+    Runnable afterNextRead = () -> {};
+
     /** Keys that nobody can reach. */
     Predicate<String> isSilent = key -> false;
 
@@ -80,7 +85,11 @@ final class TestStore implements RecordStore {
         if (fault != null && fault.get() != null) {
             throw fault.get();
         }
-        return Optional.ofNullable(records.get(key)).map(entry -> decoded(key, entry));
+        Optional<Stored> found = Optional.ofNullable(records.get(key)).map(entry -> decoded(key, entry));
+        Runnable after = afterNextRead;
+        afterNextRead = () -> {};
+        after.run();
+        return found;
     }
 
     Stored decoded(String key, Entry entry) {
@@ -185,6 +194,11 @@ final class TestStore implements RecordStore {
                 .filter(key -> key.startsWith(prefix))
                 .sorted(java.util.Comparator.reverseOrder())
                 .toList();
+    }
+
+    @Override
+    public Optional<Origin> origin(String key, Life asked, Duration timeout) {
+        return Optional.of(origin);
     }
 
     @Override

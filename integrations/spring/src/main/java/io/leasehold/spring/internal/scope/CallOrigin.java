@@ -19,11 +19,9 @@ public final class CallOrigin {
             "org.springframework.boot.SpringApplication",
             "org.springframework.context.support.DefaultLifecycleProcessor");
 
-    private static final String ASYNC = "org.springframework.aop.interceptor.AsyncExecutionInterceptor";
-
     /** Reactor runs all work in scheduled executors, also that of a request. So does {@code @Async}, if the only executor is a scheduler. */
     private static final Set<String> HANDED_OVER =
-            Set.of(ASYNC, "reactor.core.scheduler.SchedulerTask", "reactor.core.scheduler.WorkerTask");
+            Set.of("org.springframework.aop.interceptor.AsyncExecutionInterceptor", "reactor.core.scheduler.SchedulerTask", "reactor.core.scheduler.WorkerTask");
 
     private CallOrigin() {}
 
@@ -32,18 +30,9 @@ public final class CallOrigin {
         return TriggeredRun.current().isPresent() || hasFrame(frame -> isOfScheduler(frame) || isOfStart(frame));
     }
 
-    /**
-     * Whether any scheduler runs the present task, also with a period.
-     *
-     * @param isScheduledMethod whether the called method has a schedule of its own. With {@code @Async}, its scheduler is not on the stack
-     */
-    public static boolean isScheduler(boolean isScheduledMethod) {
-        return TriggeredRun.current().isPresent()
-                || hasFrame(CallOrigin::isOfScheduler)
-                || (isScheduledMethod
-                        && StackWalker.getInstance()
-                                .walk(frames -> frames.anyMatch(
-                                        frame -> frame.getClassName().equals(ASYNC))));
+    /** Whether any scheduler runs the present task, also with a period. */
+    public static boolean isScheduler() {
+        return TriggeredRun.current().isPresent() || hasFrame(CallOrigin::isOfScheduler);
     }
 
     private static boolean hasFrame(Predicate<StackWalker.StackFrame> wanted) {

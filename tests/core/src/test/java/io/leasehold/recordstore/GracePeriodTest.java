@@ -1,0 +1,93 @@
+package io.leasehold.recordstore;
+
+import static io.leasehold.recordstore.Bench.KEY;
+import static io.leasehold.recordstore.Bench.TIMEOUT;
+import static io.leasehold.recordstore.Bench.TTL;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.recordstore.RecordStore.Origin;
+import io.leasehold.recordstore.RecordStore.Origin.Loss;
+import io.leasehold.recordstore.TestStore.Entry;
+import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
+import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What the simulation's schedules cannot reach of the grace period. */
+class GracePeriodTest {
+
+    private static final long NOW = 9_000_000_000L;
+
+    private final Bench bench = new Bench();
+
+    @BeforeEach
+    void start() {
+        begin("first", Loss.UNKNOWN);
+    }
+
+    private void begin(String id, Loss loss) {
+        bench.clock.advance(Duration.ofMillis(1));
+        bench.store.life = new Life(id, NOW, bench.clock.nanoTime());
+        bench.store.origin = new Origin(loss, NOW, NOW);
+        bench.clock.advance(Duration.ofMillis(1));
+    }
+
+    private LeaseGuard lostGrant() throws InterruptedException {
+        bench.release(bench.a, bench.grant(bench.a, "h").leaseId());
+        Entry copied = bench.store.stored(KEY).orElseThrow();
+        LeaseGuard lost = bench.grant(bench.a, "h");
+        bench.store.put(KEY, copied.bytes());
+        begin("second", Loss.POSSIBLE);
+        return lost;
+    }
+
+    @Test
+    void theTokenAfterAWriteBackJumps() throws Exception {
+        LeaseGuard lost = lostGrant();
+        assertThat(bench.beat(bench.a, lost)).isInstanceOf(HeartbeatResult.StillHeld.class);
+        bench.release(bench.a, lost.leaseId());
+
+        assertThatThrownBy(() -> bench.grant(bench.b, "next")).isInstanceOf(LeaseUnavailableException.class);
+        bench.clock.advance(TTL);
+        assertThat(bench.grant(bench.b, "next").token().generation())
+                .isEqualTo(lost.token().generation() + 1_000_000);
+    }
+
+    /** The second heartbeat reads the record before the first has written it back, and decides afterwards. */
+    @Test
+    void twoHeartbeatsAtOnceKeepTheLease() throws Exception {
+        LeaseGuard lost = lostGrant();
+        bench.store.afterNextRead = () -> {
+            try {
+                assertThat(bench.beat(bench.a, lost)).isInstanceOf(HeartbeatResult.StillHeld.class);
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        };
+        assertThat(bench.beat(bench.a, lost)).isInstanceOf(HeartbeatResult.StillHeld.class);
+    }
+
+    @Test
+    void aClientThatKnowsBetterSparesTheOthersTheWait() throws Exception {
+        begin("second", Loss.RULED_OUT);
+        bench.release(bench.a, bench.grant(bench.a, "h").leaseId());
+
+        bench.store.origin = new Origin(Loss.POSSIBLE, NOW, NOW);
+        Bench.granted(bench.acquire(bench.b, Bench.onKey("another", Bench.request("new", 0))));
+    }
+
+    @Test
+    void aClientAsksOnlyOnceInAnEpoch() throws Exception {
+        begin("second", Loss.POSSIBLE);
+        assertThatThrownBy(() -> bench.grant(bench.a, "h")).hasMessageContaining("grace period, which ends in 10 s");
+        bench.store.origin = null;
+        bench.clock.advance(TTL);
+
+        bench.grant(bench.a, "h");
+        assertThat(bench.admin(bench.a).list("", TIMEOUT)).singleElement().matches(record -> record.key().equals(KEY));
+    }
+}
