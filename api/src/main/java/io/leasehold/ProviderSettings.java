@@ -426,18 +426,20 @@ public final class ProviderSettings {
             return new Setting<>(name, defaultValue, description, "whole number of at least 0", Setting::parseCount);
         }
 
-        /** A setting whose value is one of an enum's constants, in lower case with hyphens. */
+        /** A setting whose value is one of an enum's constants, in lower case with hyphens. {@code true} and {@code false} stand for {@code on} and {@code off}. */
         public static <E extends Enum<E>> Setting<E> choice(String name, E defaultValue, String description) {
             Map<String, E> constants = new LinkedHashMap<>();
             for (E constant : defaultValue.getDeclaringClass().getEnumConstants()) {
                 constants.put(constant.name().toLowerCase(Locale.ROOT).replace('_', '-'), constant);
             }
+            Map<String, String> asYamlReads = Map.of("true", "on", "false", "off");
             return new Setting<>(
                     name,
                     defaultValue,
                     description,
                     "one of " + String.join(", ", constants.keySet()),
-                    text -> Optional.ofNullable(constants.get(text)).orElseThrow(IllegalArgumentException::new));
+                    text -> Optional.ofNullable(constants.getOrDefault(text, constants.get(asYamlReads.get(text))))
+                            .orElseThrow(IllegalArgumentException::new));
         }
 
         private static int parseCount(String text) {

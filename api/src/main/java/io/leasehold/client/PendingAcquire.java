@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import java.util.Optional;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Durations;
 import io.leasehold.HolderId;
@@ -40,6 +41,10 @@ final class PendingAcquire {
     final Timing timing;
     final HolderId holder;
     private final Deadline deadline;
+
+    /** What the application has asked for, also during a stay. */
+    private final Duration ownTimeout;
+
     final long calledAt;
     private final ValidityClock clock;
 
@@ -54,6 +59,8 @@ final class PendingAcquire {
 
     /** The holder that seems to be dead, if the caller only stays for that; else null. */
     private final @Nullable SuspectedDeadHolder silentHolder;
+
+    private final boolean staysForGracePeriod;
 
     /** Who had the key when the back end answered last. */
     private volatile @Nullable HeldByOther heldBy;
@@ -88,6 +95,7 @@ final class PendingAcquire {
     /** Refuses what does not fit together before any traffic (rules 13.2, 13.3). */
     PendingAcquire(LeaseSpec spec, Duration timeout, ProviderTraits traits, HolderId ofClient, ValidityClock clock) {
         this.deadline = clock.deadlineAfter(timeout);
+        this.ownTimeout = timeout;
         this.spec = spec;
         this.timing = Timing.of(spec, traits);
         long term = spec.term().getAsLong();
@@ -100,19 +108,40 @@ final class PendingAcquire {
         this.calledAt = clock.nanoTime();
         this.turns = new TurnStatistics(clock);
         this.silentHolder = null;
+        this.staysForGracePeriod = false;
     }
 
-    /** The stay of a caller whose own timeout has passed. */
-    PendingAcquire(PendingAcquire caller, SuspectedDeadHolder silentHolder) {
+    /** The same call goes on, after the caller's own timeout has passed. */
+    private PendingAcquire(
+            PendingAcquire caller, @Nullable SuspectedDeadHolder silentHolder, boolean staysForGracePeriod) {
         this.spec = caller.spec;
         this.timing = caller.timing;
         this.holder = caller.holder;
         this.clock = caller.clock;
         this.calledAt = caller.calledAt;
-        this.deadline = clock.deadlineAfter(silentHolder.longestStay());
+        this.ownTimeout = caller.ownTimeout;
+        this.deadline = clock.deadlineAfter(silentHolder == null ? ownTimeout : silentHolder.longestStay());
         this.turns = new TurnStatistics(clock);
         this.silentHolder = silentHolder;
-        this.watchesSince = Objects.requireNonNullElseGet(caller.watchesSince, clock::nanoTime);
+        this.staysForGracePeriod = staysForGracePeriod;
+    }
+
+    PendingAcquire stayFor(SuspectedDeadHolder holder) {
+        PendingAcquire stay = new PendingAcquire(this, holder, false);
+        stay.watchesSince = Objects.requireNonNullElseGet(watchesSince, clock::nanoTime);
+        return stay;
+    }
+
+    /** A minimum hold then counts from the grant, because the same run is late on the other instances too. */
+    PendingAcquire stayFor(InGracePeriod grace) {
+        return new PendingAcquire(this, SuspectedDeadHolder.during(grace), true);
+    }
+
+    /** The wait for another holder, which a grace period has used up. Empty if this is not the stay for one, or if the caller does not wait. */
+    Optional<PendingAcquire> waitAfterGracePeriod() {
+        return staysForGracePeriod && ownTimeout.compareTo(Duration.ZERO) > 0
+                ? Optional.of(new PendingAcquire(this, null, false))
+                : Optional.empty();
     }
 
     /**

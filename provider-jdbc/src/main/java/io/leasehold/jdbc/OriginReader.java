@@ -16,11 +16,18 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class OriginReader {
 
-    /** A promotion is followed by a checkpoint on the new timeline, whose time has whole seconds. */
+    private static final String TIMELINE = "left(pg_walfile_name(pg_current_wal_lsn()), 8)";
+
+    /** A server that has replayed no log was promoted before its start. Else a checkpoint follows on the new timeline, whose time has whole seconds. */
     private static final String PROMOTED_ON_POSTGRESQL =
-            "case when not pg_is_in_recovery() and pg_last_wal_receive_lsn() is not null then coalesce("
+            "case when pg_is_in_recovery() then null when pg_last_wal_replay_lsn() is null then "
+ + "cast(extract(epoch from pg_postmaster_start_time()) * 1000000 as bigint) else coalesce("
                     + "(select cast(extract(epoch from checkpoint_time) as bigint) * 1000000 + 1000000 from pg_control_checkpoint()"
-                    + " where lpad(upper(to_hex(timeline_id)), 8, '0') = left(pg_walfile_name(pg_current_wal_lsn()), 8)), {now}) end";
+                    + " where lpad(upper(to_hex(timeline_id)), 8, '0') = " + TIMELINE + "), {now}) end,"
+                    + " case when not pg_is_in_recovery() then nullif(" + TIMELINE + ", '00000001') end";
+
+    /** An operator may have given up the synchronous standby since. A failover takes about half as long. */
+    private static final long MAX_AGE_OF_SIGHTING_MICROS = 60_000_000;
 
     /** These servers show only that another one has written the note or, if there is none, the record of the cleanup. */
     private static final String PROMOTED_ON_MYSQL =
@@ -44,7 +51,7 @@ final class OriginReader {
         this.reader = reader;
     }
 
-    /** Reads the row of the note, with one more column: a time at which the server had taken over, or null. */
+    /** Reads the row of the note, with a time at which the server had taken over. PostgreSQL adds its timeline, unless that is the first. */
     Optional<Origin> read(SqlConnection connection, Life life) throws SQLException {
         String sql = RowReader.READ.replace(
                 " from (", ", " + (isMySql ? PROMOTED_ON_MYSQL : PROMOTED_ON_POSTGRESQL) + " from (");
@@ -70,16 +77,21 @@ final class OriginReader {
     private Origin originIn(ResultSet row, Life life) throws SQLException {
         long now = row.getLong(1);
         Optional<Seen> former = state.former();
-        if (row.getObject(11) != null) {
-            boolean hasAllCommits = former.filter(Seen::waitsForStandby).isPresent();
-            return new Origin(hasAllCommits ? Loss.RULED_OUT : Loss.POSSIBLE, Math.min(now, row.getLong(11)), now);
+        boolean hasLostCommits = former.filter(Seen::mayLoseCommits).isPresent() && life.start() > 0;
+        String timeline = isMySql ? null : row.getString(12);
+        if (timeline != null) {
+            long began = Math.min(now, row.getLong(11));
+            boolean hasAllCommits = former.filter(Seen::waitsForStandby)
+                    .filter(seen -> began - seen.life().floor() < MAX_AGE_OF_SIGHTING_MICROS)
+                    .isPresent();
+            Loss unlessLost = hasAllCommits ? Loss.RULED_OUT : Loss.UNKNOWN;
+            return new Origin(hasLostCommits ? Loss.POSSIBLE : unlessLost, began, now, timeline, "");
         }
-        if (isMySql
-                && former.filter(seen -> !serverId(seen.life()).equals(serverId(life)))
-                        .isPresent()) {
+        if (isMySql && (row.getObject(11) != null
+                || former.filter(seen -> !serverId(seen.life()).equals(serverId(life))).isPresent())) {
             return new Origin(Loss.POSSIBLE, now, now);
         }
-        if (former.filter(Seen::mayLoseCommits).isPresent() && life.start() > 0) {
+        if (hasLostCommits) {
             return new Origin(Loss.POSSIBLE, life.start(), now);
         }
         if (row.getString(5) == null) {

@@ -103,6 +103,20 @@ class GracePeriodTest {
     }
 
     @Test
+    void aRestartDoesNotHideAPromotionThatNoClientHasSeen() throws Exception {
+        try (SqlServer primary = SqlServer.postgres(first)) {
+            LeaseClient.open(primary.url()).close();
+            try (SqlServer standby = stoppedStandby(primary)) {
+                failOver(primary, standby);
+                standby.process().restart();
+                try (LeaseClient rival = LeaseClient.open(standby.url())) {
+                    assertInGracePeriod(rival);
+                }
+            }
+        }
+    }
+
+    @Test
     @Tag("slow")
     void aNewClientBehindPgBouncerOutwaitsAHolderThatIsCutOff() throws Exception {
         try (SqlServer primary = SqlServer.postgres(first);
@@ -168,11 +182,11 @@ class GracePeriodTest {
             server.run(
                     "create role app login",
                     "grant all on schema public to app",
-                    "revoke execute on function pg_last_wal_receive_lsn from public");
+                    "revoke execute on function pg_last_wal_replay_lsn from public");
             try (LeaseClient leases = LeaseClient.open(server.url().replace("user=leases", "user=app"))) {
                 leases.acquire(OTHER, LONG).close();
                 assertThat(GracePeriods.of(leases, LONG).whyNever().orElseThrow())
-                        .contains("permission denied for function pg_last_wal_receive_lsn");
+                        .contains("permission denied for function pg_last_wal_replay_lsn");
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import java.util.OptionalLong;
 import io.leasehold.LeaseClock;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
@@ -33,8 +34,8 @@ final class Origins {
     private final Map<Server, Heard> last = new ConcurrentHashMap<>();
     private volatile Runnable onNewLife = () -> {};
 
-    /** {@code followsLoss} says whether this client has known an earlier process whose last writes may be gone. */
-    private record Heard(Facts facts, long atNanos, boolean followsLoss) {}
+    /** {@code lossNanos} is when this client first heard this process, if it has known an earlier one whose last writes may be gone. */
+    private record Heard(Facts facts, long atNanos, OptionalLong lossNanos) {}
 
     Origins(LeaseClock clock) {
         this.clock = clock;
@@ -53,20 +54,21 @@ final class Origins {
         Heard before;
         synchronized (this) {
             before = last.get(server);
-            last.put(server, new Heard(facts, clock.nanoTime(), followsLoss(before, facts)));
+            last.put(server, new Heard(facts, clock.nanoTime(), lossNanos(before, facts)));
         }
         if (before == null || !before.facts().field(ID).equals(facts.field(ID))) {
             suspectNewLife();
         }
     }
 
-    private static boolean followsLoss(@Nullable Heard before, Facts facts) {
+    private OptionalLong lossNanos(@Nullable Heard before, Facts facts) {
         if (before == null) {
-            return false;
+            return OptionalLong.empty();
+        } else if (before.facts().field("run_id").equals(facts.field("run_id"))) {
+            return before.lossNanos();
         }
-        return before.facts().field("run_id").equals(facts.field("run_id"))
-                ? before.followsLoss()
-                : mayLoseWrites(before.facts()) || mayLoseWrites(facts);
+        boolean mayHaveLost = mayLoseWrites(before.facts()) || mayLoseWrites(facts);
+        return mayHaveLost ? OptionalLong.of(clock.nanoTime()) : OptionalLong.empty();
     }
 
     private static boolean mayLoseWrites(Facts facts) {
@@ -120,9 +122,16 @@ final class Origins {
             long age = TimeUnit.SECONDS.toMicros(secondsWithReplicas(server.connection(deadline), deadline));
             return Optional.of(new Origin(Loss.POSSIBLE, now - age, now));
         }
-        long since = TimeUnit.NANOSECONDS.toMicros(clock.nanoTime() - heard.atNanos()) * 7 / 8; // our clock may be fast
-        long began = now - TimeUnit.SECONDS.toMicros(uptimeSeconds(facts)) - since;
-        return Optional.of(new Origin(heard.followsLoss() ? Loss.POSSIBLE : Loss.UNKNOWN, began, now));
+        if (heard.lossNanos().isPresent()) { // not its uptime: it may have run beside the former one, as in a rolling update
+            return Optional.of(new Origin(Loss.POSSIBLE, now - microsSince(heard.lossNanos().getAsLong()), now));
+        }
+        long began = now - TimeUnit.SECONDS.toMicros(uptimeSeconds(facts)) - microsSince(heard.atNanos());
+        return Optional.of(new Origin(Loss.UNKNOWN, began, now));
+    }
+
+    /** At least, because our clock may be fast. */
+    private long microsSince(long nanos) {
+        return TimeUnit.NANOSECONDS.toMicros(clock.nanoTime() - nanos) * 7 / 8;
     }
 
     /** A server does not tell when it took over. But it then closes the connections of its own replicas, so none of them is older. */

@@ -85,11 +85,9 @@ class DisconnectionTest {
         LeaseGuard guard = client.acquire("kept");
         server.process().kill();
         server.process().start();
-        assertThat(client.tryAcquire("after")).isInstanceOf(AcquireResult.Granted.class);
-        assertThat(client.beat(guard))
-                .isInstanceOfSatisfying(
-                        HeartbeatResult.Lost.class, // the server keeps no log
-                        lost -> assertThat(lost.reason()).isEqualTo(LossReason.FAILED_OVER));
+        client.assertWritesBack(guard); // the server keeps no log
+client.acquire("after");
+        
     }
 
     @Test

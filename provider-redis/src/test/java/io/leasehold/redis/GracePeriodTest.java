@@ -119,6 +119,22 @@ class GracePeriodTest {
     }
 
     @Test
+    void aServerThatHasRunBesideTheFormerOneCountsFromTheSwitch(@TempDir Path other) throws Exception {
+        try (RedisServer next = RedisServer.start(other, List.of());
+                RedisServer former = forgetful();
+                Opened client = Opened.at(uri(former.port()))) {
+            await().atMost(LONG).until(() -> Long.parseLong(next.info("uptime_in_seconds")) >= 5);
+            client.acquire("orders");
+            former.process().kill();
+            next.command("CONFIG", "SET", "port", Integer.toString(former.port()));
+            await().atMost(LONG).ignoreExceptions().until(() -> client.generation("orders") == 0);
+
+            assertThatThrownBy(() -> client.provider().acquire(Opened.request("orders", 0, 1, Duration.ofSeconds(4)), LONG))
+                    .hasMessageContaining("grace period");
+        }
+    }
+
+    @Test
     void aFirstStartAFlushAndADurableRestartHaveNone() throws Exception {
         try (RedisServer server = RedisServer.start(directory, RedisServer.DURABLE);
                 LeaseClient leases = LeaseClient.open(uri(server.port()))) {
@@ -131,10 +147,11 @@ class GracePeriodTest {
         }
     }
 
+    /** YAML turns {@code off} into {@code false}. */
     @Test
     void theSettingTurnsItOff() throws Exception {
         try (RedisServer server = forgetful();
-                LeaseClient leases = LeaseClient.open(uri(server.port()) + "?grace-period=off")) {
+                LeaseClient leases = LeaseClient.open(uri(server.port()) + "?grace-period=false")) {
             leases.acquire(SLOW, LONG).close();
             server.process().killAndRestart();
             leases.acquire(SLOW, LONG).close();

@@ -101,10 +101,8 @@ class HostNameTest {
             cutOffReplica();
             LeaseGuard lost = holder.acquire("orders");
             takeOver();
-            assertThat(holder.beat(lost))
-                    .isInstanceOfSatisfying(
-                            HeartbeatResult.Lost.class,
-                            answer -> assertThat(answer.reason()).isEqualTo(LossReason.FAILED_OVER));
+            holder.assertWritesBack(lost);
+holder.release(lost);
             assertThat(contender.acquire("orders").token()).isGreaterThan(lost.token());
         }
     }
@@ -154,10 +152,7 @@ class HostNameTest {
                     .as("leases that ask for themselves")
                     .containsExactlyInAnyOrder(known.leaseId(), lost.leaseId());
             assertThat(holder.beat(known)).isInstanceOf(HeartbeatResult.StillHeld.class);
-            assertThat(holder.beat(lost))
-                    .isInstanceOfSatisfying(
-                            HeartbeatResult.Lost.class,
-                            answer -> assertThat(answer.reason()).isEqualTo(LossReason.FAILED_OVER));
+            holder.assertWritesBack(lost);
         }
     }
 

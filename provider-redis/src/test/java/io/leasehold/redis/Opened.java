@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.InGracePeriod;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -145,12 +146,29 @@ final class Opened implements AutoCloseable {
         return provider.acquire(request(key, generation(key), term), TIMEOUT);
     }
 
+    /** Skips the time of a grace period, if there is one. */
+    private AcquireResult tryAfterGracePeriod(String key, long term) throws InterruptedException {
+        try {
+            return tryAcquire(key, term);
+        } catch (LeaseUnavailableException e) {
+            idle(InGracePeriod.causeOf(e).orElseThrow(() -> e).left());
+            return tryAcquire(key, term);
+        }
+    }
+
+    /** The server lacks the grant, and the heartbeat brings it back. */
+    void assertWritesBack(LeaseGuard lost) throws InterruptedException {
+        assertThat(generation(lost.key())).isLessThan(lost.token().generation());
+        assertThat(beat(lost)).isInstanceOf(HeartbeatResult.StillHeld.class);
+        assertThat(generation(lost.key())).isEqualTo(lost.token().generation());
+    }
+
     LeaseGuard acquire(String key) throws InterruptedException {
         return acquire(key, 1);
     }
 
     LeaseGuard acquire(String key, long term) throws InterruptedException {
-        AcquireResult result = tryAcquire(key, term);
+        AcquireResult result = tryAfterGracePeriod(key, term);
         assertThat(result).isInstanceOf(AcquireResult.Granted.class);
         return ((AcquireResult.Granted) result).guard();
     }
@@ -161,7 +179,7 @@ final class Opened implements AutoCloseable {
         await().atMost(TTL.multipliedBy(3))
                 .ignoreExceptionsMatching(Opened::isOfFailover)
                 .until(() -> {
-                    last.set(tryAcquire(key, term));
+                    last.set(tryAfterGracePeriod(key, term));
                     return last.get() instanceof AcquireResult.Granted;
                 });
         return ((AcquireResult.Granted) last.get()).guard();

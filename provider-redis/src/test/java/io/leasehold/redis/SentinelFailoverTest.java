@@ -82,10 +82,8 @@ class SentinelFailoverTest {
     void r3_5_aFirstGrantThatThePromotedReplicaMissedIsNotRepeated() throws Exception {
         try (Opened client = hasty()) {
             LeaseGuard lost = missedByReplicas(() -> acquire(client, "first"));
-            assertThat(client.beat(lost))
-                    .isInstanceOfSatisfying(
-                            HeartbeatResult.Lost.class,
-                            answer -> assertThat(answer.reason()).isEqualTo(LossReason.FAILED_OVER));
+            client.assertWritesBack(lost);
+client.release(lost);
             assertThat(client.acquireOnceFree("first", 1).token()).isGreaterThan(lost.token());
         }
     }
@@ -160,6 +158,7 @@ class SentinelFailoverTest {
     @Test
     void r3_5_aGrantThatTooFewReplicasHaveIsTakenBackAndUnavailable() throws Exception {
         try (Opened client = Opened.at(servers.uri() + "&replicas=2")) {
+            client.release(client.acquire("after the grace period"));
             assertThat(client.generation("confirmed")).isZero();
             RedisServer replica = servers.replicas().get(0);
             replica.process().pause();

@@ -28,6 +28,7 @@ final class EpochNote {
     private static final long GENERATION = Long.MAX_VALUE / 2;
 
     private static final String EPOCH = "epoch";
+    private static final String TIMELINE = "timeline";
     private static final String LOST_UNTIL = "lostUntilMicros";
 
     /** In a cluster, each server has the note with the smallest number that falls on it. */
@@ -65,12 +66,13 @@ final class EpochNote {
                     note.map(stored -> stored.record().attributes()).orElse(Map.of());
             // a note of a former epoch counts too, so that a second restart does not end the grace period
             long byBoth = Math.min(origin.began(), timeIn(key, noted));
-            boolean isOfThisEpoch = life.name().equals(noted.get(EPOCH));
-            if (isOfThisEpoch || origin.loss() == Loss.UNKNOWN) {
-                return Optional.of(isOfThisEpoch && origin.loss() == Loss.RULED_OUT ? NOTHING_LOST : byBoth);
+            boolean isNewTimeline = !origin.timeline().isEmpty() && !origin.timeline().equals(noted.get(TIMELINE));
+            boolean isNews = isNewTimeline || (origin.loss() != Loss.UNKNOWN && !life.name().equals(noted.get(EPOCH)));
+            if (!isNews) {
+                return Optional.of(byBoth);
             }
-            long own = origin.loss() == Loss.POSSIBLE ? origin.began() : byBoth;
-            if (write(key, note.map(Stored::version).orElse(Version.ABSENT), own)) {
+            long own = origin.loss() == Loss.RULED_OUT ? byBoth : origin.began();
+            if (write(key, note.map(Stored::version).orElse(Version.ABSENT), origin, own)) {
                 return Optional.of(own);
             }
         }
@@ -88,10 +90,10 @@ final class EpochNote {
         return Long.parseLong(time);
     }
 
-    private boolean write(String key, Version expected, long lostUntil) throws Exception {
+    private boolean write(String key, Version expected, Origin origin, long lostUntil) throws Exception {
         LeaseRecord note = life.sign(new LeaseRecord.Builder(key)
                 .generation(GENERATION)
-                .attributes(Map.of(EPOCH, life.name(), LOST_UNTIL, Long.toString(lostUntil)))
+                .attributes(Map.of(EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(lostUntil)))
                 .build());
         return retries.send(
                         deadline.required("the write of " + key),

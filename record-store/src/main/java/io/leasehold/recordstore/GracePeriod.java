@@ -108,10 +108,10 @@ final class GracePeriod implements GracePeriods {
         return learnt;
     }
 
-    /** A client that knows more than a new one could find out always leaves the note. Others read it only while the epoch is young. */
+    /** A client that knows more than a later one could find out always leaves the note. Others read it only while the epoch is young. */
     private boolean suffices(Known known, Duration ttl) {
         return known.isFinal()
-                || (known.origin().loss() == Loss.UNKNOWN && left(known, ttl).isZero());
+                || (known.origin().loss() == Loss.UNKNOWN && known.origin().timeline().isEmpty() && left(known, ttl).isZero());
     }
 
     private Optional<Known> ask(String key, Life life, Duration timeout) throws Exception {

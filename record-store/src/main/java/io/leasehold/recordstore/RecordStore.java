@@ -565,11 +565,12 @@ public interface RecordStore extends AutoCloseable {
      *
      * @param began a time at which the life had begun. It may be too late, but never too early
      * @param now when the server told this, or earlier
+     * @param timeline changes with each takeover and outlasts a restart; empty if the server has none. One that no client has noted shows a loss
      * @param whyNoGracePeriod for operators, with {@link Loss#IGNORED}; empty if there is nothing to say
      * @hidden
      */
     @Internal
-    record Origin(Loss loss, long began, long now, String whyNoGracePeriod) {
+    record Origin(Loss loss, long began, long now, String timeline, String whyNoGracePeriod) {
 
         /** Whether the life lacks grants of the one before. */
         public enum Loss {
@@ -585,12 +586,12 @@ public interface RecordStore extends AutoCloseable {
 
         /** Of a server that tells. */
         public Origin(Loss loss, long began, long now) {
-            this(loss, began, now, "");
+            this(loss, began, now, "", "");
         }
 
         /** {@return the origin of a life that gets no grace period} */
         public static Origin withoutGracePeriod(String why) {
-            return new Origin(Loss.IGNORED, 0, 0, why);
+            return new Origin(Loss.IGNORED, 0, 0, "", why);
         }
     }
 

@@ -81,6 +81,29 @@ class GracePeriodTest {
     }
 
     @Test
+    void aNoteOfALossCountsMoreThanWhatAClientHasSeenBefore() {
+        begin("second", Loss.POSSIBLE);
+        assertThatThrownBy(() -> bench.grant(bench.a, "h")).hasMessageContaining("grace period");
+
+        bench.store.origin = new Origin(Loss.RULED_OUT, NOW, NOW);
+        assertThatThrownBy(() -> bench.grant(bench.b, "h")).hasMessageContaining("grace period");
+    }
+
+    @Test
+    void aTimelineShowsALossOnlyUntilItIsNoted() throws Exception {
+        bench.store.origin = new Origin(Loss.UNKNOWN, NOW - 60_000_000, NOW, "2", "");
+        bench.release(bench.a, bench.grant(bench.a, "h").leaseId());
+
+        begin("restarted", Loss.UNKNOWN);
+        bench.store.origin = new Origin(Loss.UNKNOWN, NOW, NOW, "2", "");
+        bench.release(bench.b, bench.grant(bench.b, "h").leaseId());
+
+        begin("promoted", Loss.UNKNOWN);
+        bench.store.origin = new Origin(Loss.UNKNOWN, NOW, NOW, "3", "");
+        assertThatThrownBy(() -> bench.grant(bench.b, "h")).hasMessageContaining("grace period");
+    }
+
+    @Test
     void aClientAsksOnlyOnceInAnEpoch() throws Exception {
         begin("second", Loss.POSSIBLE);
         assertThatThrownBy(() -> bench.grant(bench.a, "h")).hasMessageContaining("grace period, which ends in 10 s");

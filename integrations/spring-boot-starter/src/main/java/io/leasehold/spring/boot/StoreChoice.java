@@ -1,5 +1,6 @@
 package io.leasehold.spring.boot;
 
+import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
@@ -119,7 +120,7 @@ record StoreChoice(LeaseholdProperties properties, Environment environment, Conf
 
         static ProviderOpener of(DataSource source, Map<String, String> settings) {
             JdbcLeases leases = JdbcLeases.using(source).table(settings.getOrDefault("table", "leasehold"));
-            if ("off".equals(settings.get("grace-period"))) {
+            if (GraceSetting.SETTING.parse(settings.getOrDefault(GraceSetting.SETTING.name(), "on")) == GraceSetting.OFF) {
                 leases = leases.withoutGracePeriod();
             }
             String bound = settings.get(MAX_CONNECTIONS.name());
