@@ -4,6 +4,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LossReason;
 import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;
+import io.leasehold.recordstore.RecordStore.Written;
 import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.LeaseRules.Moment;
 import io.leasehold.spi.LeaseRules.Transition;
@@ -113,6 +114,11 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
     @Override
     Optional<RecordStore.Stored> fetch(String anyKey, Duration timeout) throws Exception {
         return store.readForHeartbeat(anyKey, timeout);
+    }
+
+    @Override
+    Written send(Found before, LeaseRecord next, Duration timeout) throws Exception {
+        return protocol.retries.resend(timeout, left -> super.send(before, next, left));
     }
 
     @Override

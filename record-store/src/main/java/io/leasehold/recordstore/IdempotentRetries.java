@@ -8,6 +8,7 @@ import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Causes;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LinkageErrors;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Predicate;
 
@@ -20,13 +21,17 @@ final class IdempotentRetries {
 
     private final Predicate<Exception> mayRepeat;
 
+    /** Only for heartbeats, which never pause. */
+    private final LeaseClock clock;
+
     /** Sends a request once. */
     @FunctionalInterface
     interface Request<A> {
         A within(Duration left) throws Exception;
     }
 
-    IdempotentRetries(Predicate<Exception> mayRepeat) {
+    IdempotentRetries(Predicate<Exception> mayRepeat, LeaseClock clock) {
+        this.clock = clock;
         this.mayRepeat = mayRepeat;
     }
 
@@ -37,6 +42,26 @@ final class IdempotentRetries {
             return request.within(timeout);
         } catch (Exception e) {
             return repeat(e, deadline, request);
+        }
+    }
+
+    /**
+     * Sends a heartbeat's write, and once more if its connection broke. That is two round trips faster than a read and a new try. If both writes arrive,
+     * the store refuses the second.
+     */
+    <A> A resend(Duration timeout, Request<A> write) throws Exception {
+        Deadline deadline = new Deadline(timeout, clock);
+        try {
+            return write.within(timeout);
+        } catch (Exception first) {
+            if (!Causes.include(first, IOException.class) || !mayPass(first) || !mayRepeat.test(first) || deadline.isOver()) {
+                throw first;
+            }
+            try {
+                return write.within(deadline.left());
+            } catch (LeaseUnavailableException second) {
+                throw first; // the first write may have been applied
+            }
         }
     }
 

@@ -308,7 +308,7 @@ final class OwnSession implements SharedHeartbeat {
                 return;
             }
             Written answer =
-                    store.compareAndSet(key, write.get().expected(), write.get().record(), deadline.required(what));
+                    all.retries.resend(deadline.required(what), left -> store.compareAndSet(key, write.get().expected(), write.get().record(), left));
             if (answer.version().isPresent()) {
                 applied(write.get().record().generation(), answer.version().get(), sent);
                 return;

@@ -43,6 +43,7 @@ final class OwnSessions {
     private final RecordStore store;
     private final LeaseClock clock;
     private final OwnAttempts attempts;
+    final IdempotentRetries retries;
     final boolean hasOneServer;
     private final double checksPerSecond;
 
@@ -75,7 +76,8 @@ final class OwnSessions {
         }
     }
 
-    OwnSessions(RecordStoreProvider.Builder settings, OwnAttempts attempts) {
+    OwnSessions(RecordStoreProvider.Builder settings, OwnAttempts attempts, IdempotentRetries retries) {
+        this.retries = retries;
         this.store = settings.store;
         this.clock = settings.context.clock();
         this.hasOneServer = settings.hasOneServer;

@@ -69,9 +69,9 @@ final class Protocol {
         this.attempts = new OwnAttempts(settings);
         this.records = new RecordCache(settings, attempts);
         this.expiry = new ExpiryTracker(settings);
-        this.retries = new IdempotentRetries(settings.mayRepeat);
+        this.retries = new IdempotentRetries(settings.mayRepeat, clock);
         this.grace = new GracePeriod(store, clock, retries);
-        this.sessions = new OwnSessions(settings, attempts);
+        this.sessions = new OwnSessions(settings, attempts, retries);
         this.createsFirst = settings.createsFirst;
         this.mayHaveForgotten = settings.traits.capabilities().contains(Capability.FORGETS_KEYS)
                 || settings.traits.withdrawn().containsKey(Capability.FORGETS_KEYS);

@@ -30,8 +30,6 @@ import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
-import org.apache.hc.client5.http.impl.ChainElement;
-import org.apache.hc.client5.http.impl.DefaultClientConnectionReuseStrategy;
 import org.apache.hc.client5.http.impl.DefaultConnectionKeepAliveStrategy;
 import org.apache.hc.client5.http.impl.auth.BasicScheme;
 import org.apache.hc.client5.http.impl.auth.SystemDefaultCredentialsProvider;
@@ -70,9 +68,6 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
     /** The key of a request's {@link Deadline} in its context. */
     static final String DEADLINE = "leasehold-deadline";
 
-    /** The key of the time when a request went out on its connection, in nanoseconds. */
-    private static final String SENT = "leasehold-sent";
-
     /** For requests of tokens. */
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -110,13 +105,6 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
                 .build();
         http = HttpClients.custom()
                 .setConnectionManager(pool)
-                .addExecInterceptorBefore(ChainElement.MAIN_TRANSPORT.name(), SENT, (request, scope, chain) -> {
-                    scope.clientContext.setAttribute(SENT, LeaseClock.system().nanoTime());
-                    return chain.proceed(request, scope);
-                })
-                .setConnectionReuseStrategy((request, response, context) ->
-                        DefaultClientConnectionReuseStrategy.INSTANCE.keepAlive(request, response, context)
-                                && outlastsRoundTrip(response, context))
                 .setKeepAliveStrategy(ApacheTransport::maxIdle)
                 .setRoutePlanner(new ProxyOfJvm())
                 .setDefaultCredentialsProvider(new SystemDefaultCredentialsProvider())
@@ -220,28 +208,12 @@ final class ApacheTransport implements HttpClient, AutoCloseable {
                 .upgrade(socket, host, port, null, context);
     }
 
-    /** A second and a round trip less than the server allows: a write that meets the close of its connection has an unknown outcome. */
+    /** A second less than the server allows: a write that meets the close of its connection has an unknown outcome. */
     private static TimeValue maxIdle(org.apache.hc.core5.http.HttpResponse response, HttpContext context) {
-        Duration left = allowedIdle(response, context).minusSeconds(1).minus(roundTrip(context));
-        return positive(Durations.min(left, RequestRunner.MAX_IDLE));
-    }
-
-    /** Whether a request that is sent at once still finds the connection open, even if it travels somewhat longer. */
-    private static boolean outlastsRoundTrip(org.apache.hc.core5.http.HttpResponse response, HttpContext context) {
-        return roundTrip(context).multipliedBy(5).dividedBy(4).compareTo(allowedIdle(response, context)) < 0;
-    }
-
-    private static Duration allowedIdle(org.apache.hc.core5.http.HttpResponse response, HttpContext context) {
-        return Duration.ofMillis(DefaultConnectionKeepAliveStrategy.INSTANCE
+        Duration allowed = Duration.ofMillis(DefaultConnectionKeepAliveStrategy.INSTANCE
                 .getKeepAliveDuration(response, context)
                 .toMilliseconds());
-    }
-
-    /** Leaves out the handshakes, which the next request need not repeat. A proxy's demand for a login is a part of those. */
-    private static Duration roundTrip(HttpContext context) {
-        return context.getAttribute(SENT) instanceof Long sent
-                ? Duration.ofNanos(LeaseClock.system().nanoTime() - sent)
-                : Duration.ZERO;
+        return positive(Durations.min(allowed.minusSeconds(1), RequestRunner.MAX_IDLE));
     }
 
     /** To the library, zero means no limit. */

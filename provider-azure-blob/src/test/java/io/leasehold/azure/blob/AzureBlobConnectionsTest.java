@@ -146,14 +146,9 @@ class AzureBlobConnectionsTest {
         assertThat(azure.connections).hasSize(connections);
     }
 
-    /** The next write may follow at once, and would reach the server after it has closed the connection. */
-    @ParameterizedTest
-    @CsvSource({"1620,Keep-Alive: timeout=2", "0,Connection: close"})
-    void aConnectionIsClosedIfTheServerAllowsNoFurtherRoundTrip(int millis, String header) throws Exception {
-        azure.script = request -> {
-            Thread.sleep(millis);
-            request.reply(SocketAzure.with(header, azure.apply(request)));
-        };
+    @Test
+    void aConnectionIsClosedIfTheServerSaysSo() throws Exception {
+        azure.script = request -> request.reply(SocketAzure.with("Connection: close", azure.apply(request)));
         try (ManifestStore store = open()) {
             store.read(TIMEOUT);
             assertThat(azure.ended.tryAcquire(5, SECONDS)).isTrue();

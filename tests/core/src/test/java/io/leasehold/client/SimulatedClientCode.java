@@ -10,6 +10,7 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.simulation.ClientCode;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -58,7 +59,7 @@ public final class SimulatedClientCode implements ClientCode {
     }
 
     private static StoreFeatures.Builder features(boolean createsFirst) {
-        StoreFeatures.Builder features = StoreFeatures.builder().oneServer(true).repeatAfter(error -> false);
+        StoreFeatures.Builder features = StoreFeatures.builder().oneServer(true).repeatAfter(SocketException.class::isInstance);
         return createsFirst ? features.createFirst() : features;
     }
 

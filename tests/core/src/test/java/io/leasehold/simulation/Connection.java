@@ -11,6 +11,7 @@ import io.leasehold.simulation.Scenario.Notifies;
 import io.leasehold.simulation.Server.Row;
 import io.leasehold.spi.Deadline;
 import java.io.IOException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -72,11 +73,37 @@ final class Connection implements RecordStore {
             return exchange("write", timeout, reply -> {});
         }
         long start = life.now().start();
+        if (breaksConnection(record)) {
+            breakOff(() -> server.write(expected, record, start));
+        }
         return write(
                 kindOf(server.record(key), record),
                 () -> server.row(key),
                 timeout,
                 () -> server.write(expected, record, start));
+    }
+
+    /** In a storm, every third heartbeat meets a connection that a gateway closes. */
+    private boolean breaksConnection(LeaseRecord record) {
+        if (!scenario.breaksConnections || !world.isStormy) {
+            return false;
+        }
+        LeaseRecord before = server.record(record.key());
+        boolean isHeartbeat = record.key().startsWith(LeaseAdmin.SESSIONS)
+                ? !record.key().equals(Server.NOTE) && record.generation() > before.generation()
+                : record.beat() > before.beat();
+        return isHeartbeat && world.chance.of(0.3);
+    }
+
+    /** The write is still under way, and may arrive after its repetition. */
+    private void breakOff(Supplier<Optional<Version>> write) throws IOException {
+        world.count("broken connections");
+        try {
+            var unused = call("heartbeat", VirtualTime.seconds(machine.roundTrip / 4), write);
+        } catch (IOException e) {
+            throw new SocketException("Connection reset");
+        }
+        throw new SocketException("Connection reset after the answer");
     }
 
     @Override

@@ -73,6 +73,9 @@ final class Scenario {
     /** Whether the store tells that number to the client. */
     boolean declaresConnections = true;
 
+    /** Whether storms also break the connections of heartbeats. */
+    boolean breaksConnections;
+
     int clients = 2;
 
     /** So many of these applications share one process, unless the first of them is short-lived. */

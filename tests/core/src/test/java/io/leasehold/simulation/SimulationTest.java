@@ -137,6 +137,7 @@ class SimulationTest {
                         "waits for a connection",
                         "crashes that keep the epoch",
                         "grace periods",
+                        "broken connections",
                         "grants written back",
                         "releases that took a caller along",
                         "late notifications of local turns",

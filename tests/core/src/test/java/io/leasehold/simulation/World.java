@@ -69,6 +69,7 @@ final class World {
         scenario.addNewKeys(seed);
         scenario.addThreads(seed);
         scenario.hasGracePeriod = scenario.hasEpochs && seed % 29 > 2;
+        scenario.breaksConnections = seed % 31 > 20;
         scenario.hasRunningClocks = seed % 23 >= 12;
         scenario.longestCall = seed % 4 == 1 ? scenario.longestCall : Scenario.FOREVER;
         if (seed % 5 == 0) {
