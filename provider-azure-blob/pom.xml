@@ -46,10 +46,11 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Without the jars of HttpCore, so that an application which chooses another HttpClient gets the HttpCore that belongs to it. -->
+    <!-- Relocated into our jar. Spring would take it for the application's own requests, and repeat a POST after a 503. -->
     <dependency>
       <groupId>org.apache.httpcomponents.client5</groupId>
       <artifactId>httpclient5</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.projectreactor</groupId>
@@ -94,4 +95,56 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- Otherwise a second build would relocate the jar of the first. -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <forceCreation>true</forceCreation>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
+        <version>3.6.2</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+            <configuration>
+              <createDependencyReducedPom>false</createDependencyReducedPom>
+              <artifactSet>
+                <includes>
+                  <include>org.apache.httpcomponents.*:*</include>
+                </includes>
+              </artifactSet>
+              <!-- The names stay below org.apache.hc: that logger prints secrets at the level DEBUG, which users turn on for io.leasehold. -->
+              <relocations>
+                <relocation>
+                  <pattern>org.apache.hc.</pattern>
+                  <shadedPattern>org.apache.hc.leasehold.</shadedPattern>
+                </relocation>
+              </relocations>
+              <filters>
+                <filter>
+                  <artifact>org.apache.httpcomponents.*:*</artifact>
+                  <includes>
+                    <include>org/apache/hc/**</include>
+                    <include>META-INF/NOTICE</include>
+                  </includes>
+                </filter>
+              </filters>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                  <resource>META-INF/NOTICE</resource>
+                </transformer>
+              </transformers>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -117,6 +117,12 @@
       <artifactId>leasehold-provider-azure-blob</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For a build that makes no jars: only the jar of the provider above contains it. -->
+    <dependency>
+      <groupId>org.apache.httpcomponents.client5</groupId>
+      <artifactId>httpclient5</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-provider-redis</artifactId>

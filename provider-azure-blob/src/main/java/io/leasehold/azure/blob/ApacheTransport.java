@@ -60,8 +60,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * Passes the requests of the SDK's pipeline to Apache HttpClient, which repeats none of them. The SDK's own clients cannot be closed, and each of their jars
- * would offer itself as the default for the application's other Azure clients. Uses only what HttpClient has since 5.4, because applications choose its
- * version. Thread-safe.
+ * would offer itself as the default for the application's other Azure clients. Thread-safe.
  */
 final class ApacheTransport implements HttpClient, AutoCloseable {
 
