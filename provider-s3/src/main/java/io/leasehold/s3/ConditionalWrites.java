@@ -2,6 +2,7 @@ package io.leasehold.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.spi.RequestRunner;
@@ -49,8 +50,13 @@ final class ConditionalWrites {
         }
     };
 
-    /** They have no Object Lock, and refuse {@code Content-MD5}. */
-    private static final Pattern DIRECTORY_BUCKET = Pattern.compile(".*--xa?-s3");
+    private static final int BAD_REQUEST = 400;
+
+    /** They have no Object Lock, refuse {@code Content-MD5}, and list only whole folders. */
+    static final Pattern DIRECTORY_BUCKET = Pattern.compile(".*--xa?-s3");
+
+    /** The ETag of an empty object, unless the bucket encrypts with a KMS key. */
+    private static final String MD5_OF_NOTHING = "d41d8cd98f00b204e9800998ecf8427e";
 
     /** Also for the application's client: no retries, and no checksum but MD5, because many servers know no other or take only one. */
     private static final SdkPlugin ONCE = client -> ((S3ServiceClientConfiguration.Builder) client)
@@ -65,20 +71,40 @@ final class ConditionalWrites {
     }
 
     /**
-     * Refuses a server that ignores a condition.
+     * Refuses a server that ignores a condition, or that takes no ETag in the form in which it gives it.
      *
      * @param object is written, and used for nothing else
      * @param harm what such a server would cause, for the message
      */
     void requireConditions(String object, String harm, RequestRunner<S3Client> requests, Deadline deadline)
             throws Exception {
-        // from now on the object is there
-        boolean unused = isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline);
-        if (isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline)) {
+        // after the first write, the object is there
+        if (isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline)
+                && isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline)) {
             throw ignored("If-None-Match", harm);
         }
         if (isProbeApplied(object, "If-Match", new Version("\"another\""), requests, deadline)) {
             throw ignored("If-Match", harm);
+        }
+        if (!isProbeApplied(object, "If-Match", new Version('"' + MD5_OF_NOTHING + '"'), requests, deadline)
+                && isAppliedWithoutQuotes(object, requests, deadline)) {
+            throw new UnsafeBackendException(
+                    "the condition If-Match of writes to bucket '" + bucket + "'",
+                    "a server that takes an ETag only without its quotes, as Ceph 16 does. Nobody has tested concurrent writers there",
+                    "a server that takes the ETag that it gives");
+        }
+    }
+
+    /** A server may well call that form malformed. */
+    private boolean isAppliedWithoutQuotes(String object, RequestRunner<S3Client> requests, Deadline deadline)
+            throws Exception {
+        try {
+            return isProbeApplied(object, "If-Match", new Version(MD5_OF_NOTHING), requests, deadline);
+        } catch (LeaseUnavailableException e) {
+            if (e.getCause() instanceof S3Exception answer && answer.statusCode() == BAD_REQUEST) {
+                return false;
+            }
+            throw e;
         }
     }
 
