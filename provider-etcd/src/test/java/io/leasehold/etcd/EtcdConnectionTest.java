@@ -91,7 +91,7 @@ class EtcdConnectionTest {
     @Test
     @Tag("slow")
     void r12_1_anApplicationServerCanUnloadTheClasses() throws Exception {
-        Redeployment.requireUnloaded(node.uri(), Map.of("io.netty.jfr.enabled", "false"));
+        Redeployment.requireUnloaded(node.uri());
     }
 
     /** When this fails, Netty removes its listener from the Flight Recorder, and the manual can drop the option. */

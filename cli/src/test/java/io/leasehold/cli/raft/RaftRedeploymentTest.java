@@ -4,7 +4,6 @@ import io.leasehold.cli.RunningCommand;
 import io.leasehold.tck.Redeployment;
 import io.leasehold.tck.ServerProcess;
 import java.nio.file.Path;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +19,7 @@ class RaftRedeploymentTest {
         try (member) {
             // The command's class path has etcd's Netty, so the server needs the manual's option.
             Redeployment.requireUnloaded(
-                    "raft://" + address + "?connect-timeout=1m", Map.of("io.netty.jfr.enabled", "false"));
+                    "raft://" + address + "?connect-timeout=1m");
         }
     }
 }

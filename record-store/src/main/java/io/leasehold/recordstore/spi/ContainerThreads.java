@@ -31,6 +31,8 @@ public final class ContainerThreads {
     /** gRPC ends its threads a second after its last channel. */
     private static final Duration MAX_WAIT_FOR_THREADS = Duration.ofSeconds(3);
 
+    private static final String NETTY_EVENTS = "io.netty.jfr.enabled";
+
     private ContainerThreads() {}
 
     /**
@@ -56,11 +58,32 @@ public final class ContainerThreads {
         if (!mayOutliveUs()) {
             return opening.get();
         }
+        keepNettyFromFlightRecorder();
         boolean werePresent = areThere.getAsBoolean();
         try {
             return cleaning(WriteLeaseProvider.class, opening.get(), areThere, removal);
         } finally {
             removeUnless(werePresent, removal);
+        }
+    }
+
+    /**
+     * Must precede the first use of Netty, whose listener at the Flight Recorder would keep an ended war in memory. Netty reads its option once, so that is
+     * set only for this moment. An option of the user wins, and a plain JVM stays as it is.
+     */
+    public static void keepNettyFromFlightRecorder() {
+        if (!mayOutliveUs()) {
+            return;
+        }
+        boolean isOurs = System.getProperties().putIfAbsent(NETTY_EVENTS, "false") == null;
+        try {
+            Class.forName("io.netty.util.internal.PlatformDependent", true, ContainerThreads.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            // the provider reports what it lacks
+        } finally {
+            if (isOurs) {
+                System.clearProperty(NETTY_EVENTS);
+            }
         }
     }
 
