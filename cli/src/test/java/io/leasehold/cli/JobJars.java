@@ -89,7 +89,7 @@ final class JobJars {
                 line,
                 directory,
                 Path.of("/dev/null"),
-                Map.of("LEASEHOLD_PROVIDER", "", "LEASEHOLD_MOVING_TO", ""),
+                Map.of("LEASEHOLD_MOVING_TO", ""),
                 "exec",
                 "k",
                 "--",

@@ -57,7 +57,7 @@ class OtherSystemsTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName());
-        Map<String, String> environment = Map.of("PATH", directory + "/bin", "LEASEHOLD_PROVIDER", "");
+        Map<String, String> environment = Map.of("PATH", directory + "/bin");
         return RunningCommand.start(line, directory, Path.of("/dev/null"), environment, directory.toString());
     }
 

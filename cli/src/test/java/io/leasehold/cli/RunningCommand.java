@@ -90,6 +90,7 @@ public final class RunningCommand implements AutoCloseable {
                     .redirectInput(input.toFile())
                     .redirectOutput(out.toFile())
                     .redirectError(err.toFile());
+            builder.environment().keySet().removeAll(List.of("LEASEHOLD_PROVIDER", "LEASEHOLD_URI"));
             builder.environment().put("LC_ALL", "C.UTF-8");
             builder.environment().put("XDG_STATE_HOME", directory + "/state");
             builder.environment().putAll(environment);

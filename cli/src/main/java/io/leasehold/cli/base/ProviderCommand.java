@@ -27,7 +27,7 @@ public abstract class ProviderCommand extends BaseCommand {
     @Option(names = "--provider", paramLabel = "URI", description = """
             Where the leases are stored, for example file:///var/lib/leases. Default: $LEASEHOLD_PROVIDER. If that is not set, \
             leasehold uses a directory of this user on this host: $XDG_STATE_HOME/leasehold/leases, or \
-            ~/.local/state/leasehold/leases.
+            ~/.local/state/leasehold/leases. It refuses that if the variable is empty, as PID 1, and for a job of cron.
             Other users can see this option in the list of processes. If the URI has a password, use the environment variable \
             or --provider-file.""")
     @Nullable
@@ -67,7 +67,7 @@ public abstract class ProviderCommand extends BaseCommand {
         }
         if (!hasWarned) {
             hasWarned = true;
-            warnOfSlips(store, System.getenv());
+            warnOfSlips(store);
         }
         newStore().map(withSettings).ifPresent(builder::movingTo);
         return builder;
@@ -83,18 +83,14 @@ public abstract class ProviderCommand extends BaseCommand {
         return !json;
     }
 
-    private void warnOfSlips(ProviderSettings store, Map<String, String> environment) {
+    private void warnOfSlips(ProviderSettings store) {
         store.comment()
                 .ifPresent(comment -> console.tell(
                         "warning: '" + comment + "' is no comment, but is read as a part of the URI",
                         Map.of("warning", "CommentInUri")));
-        boolean isEmpty = environment.containsKey("LEASEHOLD_PROVIDER");
-        boolean hasSprings = environment.containsKey("LEASEHOLD_URI");
-        if (usesDefault && (isEmpty || hasSprings || expectsSharedStore())) {
+        if (usesDefault && expectsSharedStore()) {
             console.tell(
-                    "LEASEHOLD_PROVIDER is " + (isEmpty ? "empty" : "not set")
-                            + (hasSprings ? " (LEASEHOLD_URI is only for Spring)" : "")
-                            + ", so this covers only this host and user, in " + store.path()
+                    "LEASEHOLD_PROVIDER is not set, so this covers only this host and user, in " + store.path()
                             + "; name a store with --provider",
                     Map.of("warning", "DefaultStore"));
         }
@@ -130,7 +126,27 @@ public abstract class ProviderCommand extends BaseCommand {
     protected final String resolve(String parameter, Map<String, String> environment) {
         Optional<String> given = named(parameter, environment);
         usesDefault = given.isEmpty();
-        return given.map(ProviderSettings::strip).orElseGet(() -> defaultStore(environment));
+        return given.map(ProviderSettings::strip).orElseGet(() -> {
+            String own = defaultStore(environment);
+            signOfMissingStore(environment).ifPresent(sign -> {
+                throw new IllegalArgumentException("no store is named, and " + sign
+                        + ". Pass --provider URI, or set LEASEHOLD_PROVIDER. If the leases are only for this host and user, pass --provider "
+                        + own);
+            });
+            return own;
+        });
+    }
+
+    /** Why the user has probably named a store that did not reach this command. With the default, each host would then run the job. */
+    protected Optional<String> signOfMissingStore(Map<String, String> environment) {
+        if (environment.containsKey("LEASEHOLD_PROVIDER")) {
+            return Optional.of("LEASEHOLD_PROVIDER is empty");
+        } else if (environment.containsKey("LEASEHOLD_URI")) {
+            return Optional.of("LEASEHOLD_URI is only for Spring");
+        }
+        return ProcessHandle.current().pid() == 1
+                ? Optional.of("this is the first process of a container")
+                : Optional.empty();
     }
 
     private static String defaultStore(Map<String, String> environment) {

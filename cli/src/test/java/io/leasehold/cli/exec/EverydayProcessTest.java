@@ -3,12 +3,14 @@ package io.leasehold.cli.exec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.cli.Invocation;
+import io.leasehold.cli.Main;
 import io.leasehold.cli.RunningCommand;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the command says in the situations of a first crontab, each time in a JVM of its own. */
@@ -90,15 +93,36 @@ class EverydayProcessTest {
 
     @Test
     void aMissingStoreAndAForgottenKeyGetHints() throws InterruptedException {
-        Invocation result = run(
-                Map.of("LEASEHOLD_PROVIDER", "", "XDG_STATE_HOME", directory.toString()),
-                "exec",
-                "-q",
-                "--",
-                "sh",
-                "true");
+        Invocation result = run("exec", "-q", "--at-least-for", "1s", "--", "sh", "true");
         assertThat(result.exitCode()).isZero();
         assertThat(result.err()).contains("'sh' is taken as KEY", "only this host");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LEASEHOLD_PROVIDER,'',is empty", "LEASEHOLD_URI,redis://db1,only for Spring"})
+    void aStoreThatDoesNotArriveIsNotReplacedByTheDefault(String variable, String value, String sign)
+            throws InterruptedException {
+        Invocation refused = run(Map.of(variable, value), "exec", "k", "--", "echo", "ran");
+        assertThat(refused.exitCode()).isEqualTo(64);
+        assertThat(refused.out()).isEmpty();
+        assertThat(refused.err()).contains(sign);
+
+        String offered = refused.err().replaceAll("(?s).*pass --provider (file:\\S+).*", "$1");
+        assertThat(offered).endsWith("/state/leasehold/leases");
+        assertThat(run(Map.of(variable, value), "exec", "--provider", offered, "k", "--", "echo", "ran").out())
+                .contains("ran");
+    }
+
+    /** The outer command only starts a copy of the shell that is named cron. */
+    @Test
+    void aJobOfCronNeedsAStore() throws Exception {
+        Path cron = Files.copy(Path.of("/bin/sh").toRealPath(), directory.resolve("cron"), StandardCopyOption.COPY_ATTRIBUTES);
+        Invocation refused = run(
+                "exec", store(), "outer", "--", cron.toString(), "-c", "\"$@\"; exit $?", "cron",
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp", System.getProperty("java.class.path"), Main.class.getName(), "exec", "k", "--", "echo", "ran");
+        assertThat(refused.exitCode()).isEqualTo(64);
+        assertThat(refused.err()).contains("cron reads no profile");
     }
 
     @Test
