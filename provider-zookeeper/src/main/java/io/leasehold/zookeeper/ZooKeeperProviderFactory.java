@@ -42,9 +42,10 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
             DEFAULT_NAMESPACE,
             "The znode below the path that all records are under; made if it is missing.");
     private static final Setting<Duration> CONNECT_TIMEOUT = connectTimeout(DEFAULT_CONNECT_TIMEOUT);
+    static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofSeconds(6);
     private static final Setting<Duration> SESSION_TIMEOUT = Setting.duration(
             "session-timeout",
-            Duration.ofSeconds(6),
+            DEFAULT_SESSION_TIMEOUT,
             "A server that is silent for two thirds of it is left for another. Leases do not depend on it.");
     private static final Setting<Acl> ACL_OF_NEW = Setting.choice(
             "acl",
@@ -165,18 +166,22 @@ public final class ZooKeeperProviderFactory extends RecordStoreFactory {
         };
     }
 
-    /** The settings of a client that connects, and does nothing else: no retries, no tracking of the ensemble's own addresses. */
     static CuratorFrameworkFactory.Builder client(ProviderSettings given) {
-        int sessionMillis = Math.toIntExact(given.get(SESSION_TIMEOUT).toMillis());
-        CuratorFrameworkFactory.Builder client = CuratorFrameworkFactory.builder()
-                .connectString(String.join(",", given.hosts()))
+        CuratorFrameworkFactory.Builder client = client(given.get(SESSION_TIMEOUT), clientConfiguration(given))
+                .connectString(String.join(",", given.hosts()));
+        given.userInfo().ifPresent(user -> client.authorization("digest", user.getBytes(StandardCharsets.UTF_8)));
+        return client;
+    }
+
+    /** The settings of a client that connects, and does nothing else: no retries, no tracking of the ensemble's own addresses. */
+    static CuratorFrameworkFactory.Builder client(Duration sessionTimeout, ZKClientConfig configuration) {
+        int sessionMillis = Math.toIntExact(sessionTimeout.toMillis());
+        return CuratorFrameworkFactory.builder()
                 .sessionTimeoutMs(sessionMillis)
                 .connectionTimeoutMs(sessionMillis)
                 .retryPolicy((count, elapsed, sleeper) -> false)
                 .ensembleTracker(false)
-                .zkClientConfig(clientConfiguration(given));
-        given.userInfo().ifPresent(user -> client.authorization("digest", user.getBytes(StandardCharsets.UTF_8)));
-        return client;
+                .zkClientConfig(configuration);
     }
 
     private static ZKClientConfig clientConfiguration(ProviderSettings given) {

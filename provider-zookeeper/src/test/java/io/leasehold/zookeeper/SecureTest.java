@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.ProviderSettings;
 import io.leasehold.tck.Certificates;
 import io.leasehold.tck.ServerProcess;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.AppConfigurationEntry.LoginModuleControlFlag;
 import javax.security.auth.login.Configuration;
+import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.NoAuthException;
 import org.apache.zookeeper.ZooDefs.Perms;
@@ -71,6 +73,17 @@ class SecureTest {
         }
     }
 
+    /** The application has set its client up as the URI would. */
+    private static void requireOwnSessionsBesideCurator(String uri) throws Exception {
+        try (CuratorFramework curator = ZooKeeperProviderFactory.client(ProviderSettings.parse(uri)).build()) {
+            curator.start();
+            try (LeaseClient leases = LeaseClient.builder().provider(ZooKeeperLeases.using(curator)).open()) {
+                curator.getZookeeperClient().getZooKeeper().close();
+                leases.tryAcquire("beside-curator").orElseThrow().release();
+            }
+        }
+    }
+
     private static void requireRefusal(String uri, String cause) {
         assertThatThrownBy(() -> LeaseClient.open(uri.replace("15s", "2s")))
                 .as(uri)
@@ -91,6 +104,7 @@ class SecureTest {
         try (TestServer server =
                 TestServer.start(directory, ServerProcess.freePort(), tls(certificates, "need"), secure)) {
             requireLease(anonymous + "&tls-cert=" + client + "&tls-key=" + client);
+            requireOwnSessionsBesideCurator(anonymous + "&tls-cert=" + client + "&tls-key=" + client);
             requireRefusal(anonymous, "cert");
             requireRefusal(anonymous + "&tls-cert=" + stranger + "&tls-key=" + stranger, "cert");
             assertThat(server.process().isRunning()).isTrue();
@@ -155,6 +169,7 @@ class SecureTest {
                     Lease lease = leases.acquire("k")) {
                 assertThat(lease.isHeld()).isTrue();
             }
+            requireOwnSessionsBesideCurator(address + "&sasl=Leases");
             assertThatThrownBy(() -> LeaseClient.open(address))
                     .isInstanceOf(LeaseUnavailableException.class)
                     .hasMessageContaining("ACL");

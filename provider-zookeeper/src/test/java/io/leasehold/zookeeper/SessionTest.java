@@ -9,12 +9,16 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.tck.FaultProxy;
+import io.leasehold.tck.ServerProcess;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.curator.retry.RetryForever;
+import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.ZooKeeper.States;
 import org.junit.jupiter.api.Test;
@@ -39,9 +43,69 @@ class SessionTest {
         return curator.getZookeeperClient().getZooKeeper();
     }
 
+    /** Its password keeps the leases on its own session. */
+    private CuratorFramework curatorWithPassword() throws InterruptedException {
+        CuratorFramework curator = CuratorFrameworkFactory.builder()
+                .connectString("127.0.0.1:" + SERVER.port())
+                .sessionTimeoutMs(4_000)
+                .connectionTimeoutMs(4_000)
+                .retryPolicy(new RetryForever(10))
+                .authorization("digest", "app:secret".getBytes(StandardCharsets.UTF_8))
+                .build();
+        curator.start();
+        curator.blockUntilConnected();
+        return curator;
+    }
+
+    @Test
+    void leasesDoNotDependOnTheSessionOfAFramework() throws Exception {
+        try (FaultProxy path = FaultProxy.to(SERVER.address());
+                CuratorFramework curator =
+                        CuratorFrameworkFactory.newClient("127.0.0.1:" + path.address().getPort(), new RetryForever(10))) {
+            curator.start();
+            try (LeaseClient leases = LeaseClient.builder()
+                    .provider(ZooKeeperLeases.using(curator).namespace(namespace))
+                    .open()) {
+                zooKeeperOf(curator).close();
+                leases.tryAcquire("k").orElseThrow().release();
+            }
+            await().atMost(Opened.SOON).until(() -> path.openConnections() == 0);
+        }
+    }
+
+    @Test
+    void aFrameworkWithAPasswordKeepsItsLogin() throws Exception {
+        try (CuratorFramework curator = curatorWithPassword()) {
+            curator.create().withACL(Ids.OPEN_ACL_UNSAFE).forPath("/" + namespace, new byte[0]);
+            try (LeaseClient leases = LeaseClient.builder()
+                    .provider(ZooKeeperLeases.using(curator).namespace(namespace).acl(Ids.CREATOR_ALL_ACL))
+                    .open()) {
+                leases.tryAcquire("k").orElseThrow().release();
+            }
+            assertThat(curator.getChildren().forPath("/" + namespace)).noneMatch(name -> name.startsWith("login"));
+        }
+    }
+
+    @Test
+    void aFrameworkIsUsedItselfIfNoOtherSessionConnects() throws Exception {
+        try (CuratorFramework curator = CuratorFrameworkFactory.builder()
+                .connectString("127.0.0.1:" + ServerProcess.freePort())
+                .zookeeperFactory((servers, millis, watcher, readOnly) ->
+                        new ZooKeeper("127.0.0.1:" + SERVER.port(), millis, watcher))
+                .retryPolicy(new RetryForever(10))
+                .build()) {
+            curator.start();
+            try (LeaseClient leases = LeaseClient.builder()
+                    .provider(ZooKeeperLeases.using(curator).namespace(namespace).connectTimeout(Duration.ofSeconds(4)))
+                    .open()) {
+                leases.tryAcquire("k").orElseThrow().release();
+            }
+        }
+    }
+
     @Test
     void aLeaseOutlivesTheSessionItWasGrantedIn() throws Exception {
-        try (CuratorFramework curator = curator();
+        try (CuratorFramework curator = curatorWithPassword();
                 WriteLeaseProvider provider =
                         ZooKeeperLeases.using(curator).namespace(namespace).open(Opened.context());
                 LeaseClient leases = LeaseClient.builder().provider(provider).open();
