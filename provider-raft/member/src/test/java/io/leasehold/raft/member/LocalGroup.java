@@ -54,7 +54,7 @@ public final class LocalGroup implements AutoCloseable {
     public RaftNodeConfig config(int number) {
         Map<String, String> values = new HashMap<>(settings);
         values.put("id", "n" + number);
-        values.put("peers", members.stream().map(RaftMember::toString).collect(Collectors.joining(",")));
+        values.putIfAbsent("peers", members.stream().map(RaftMember::toString).collect(Collectors.joining(",")));
         values.put("directory", data(number).toString());
         return RaftNodeConfig.of(values);
     }

@@ -201,7 +201,14 @@ class RaftRepairTest {
         assertThatThrownBy(() -> group.start(2)).hasMessageContaining("belongs to another disk");
         group.stop(1);
 
+        group.start(2, 3);
+        assertThatThrownBy(() -> group.node(2).awaitReady(Duration.ofSeconds(5)))
+                .hasMessageContaining("missing: [" + group.member(1) + "]");
+        group.stop(2, 3);
+
+        group.set("peers", group.member(2) + "," + group.member(3));
         group.startReady(2, 3);
+        group.set("peers", group.member(1) + "," + group.member(2) + "," + group.member(3));
         assertThatThrownBy(() -> group.start(1)).hasMessageContaining("has bootstrapped another group");
         group.stop(2, 3);
         RaftRepair.recover(group.config(1));

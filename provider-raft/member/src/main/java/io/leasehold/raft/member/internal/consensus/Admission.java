@@ -2,6 +2,7 @@ package io.leasehold.raft.member.internal.consensus;
 
 import io.leasehold.LeaseException;
 import io.leasehold.raft.RaftGroup;
+import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.member.internal.base.MemberSettings;
 import io.leasehold.raft.member.internal.base.Threads;
 import io.leasehold.raft.member.internal.storage.FileDamageException;
@@ -16,8 +17,11 @@ import io.leasehold.raft.protocol.VouchAnswer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -31,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * disk looks the same whether it is new or wiped. So a member with an empty disk neither votes nor acknowledges entries, with three exceptions:
  *
  * <ul>
- *   <li>It bootstraps the group together with a majority of empty disks, unless it has heard of a member with entries.
+ *   <li>It bootstraps the group, after every peer has answered that its disk is empty too.
  *   <li>The leader adds it as a new member.
  *   <li>It has enlisted: the others have committed, without its help, that this disk is the member's. From then on it takes entries, and it votes
  *       when it has applied that one.
@@ -48,6 +52,7 @@ public final class Admission {
     private final RecordTable table;
     private final TermIndex stored;
     private final Map<String, String> storedDisks;
+    private final Set<String> answered = ConcurrentHashMap.newKeySet();
     private volatile Identity identity;
     private volatile boolean hasEntries;
     private volatile boolean othersHaveEntries;
@@ -124,9 +129,19 @@ public final class Admission {
                     + FileDamageException.REMEDY);
         }
         requireSameHistory(peer, known);
+        answered.add(peer);
     }
 
-    /** A majority that is wiped while this member is down bootstraps a second group. This disk has the only copy of the first. */
+    /** The peers whose answer this member needs before it bootstraps a group. Any of them may have the only copy of an earlier one. */
+    public List<RaftMember> awaitedPeers() {
+        return hasEntries || othersHaveEntries || isComplete()
+                ? List.of()
+                : settings.initialMembers().stream()
+                        .filter(peer -> !peer.id().equals(identity.member()) && !answered.contains(peer.id()))
+                        .toList();
+    }
+
+    /** Wiped members whose peers leave this one out bootstrap a second group. This disk has the only copy of the first. */
     private void requireSameHistory(String peer, VouchAnswer known) {
         String before = storedDisks.get(peer);
         String now = known.getOwnDisk();
@@ -191,7 +206,8 @@ public final class Admission {
         if (request.getCandidateLastEntry().getTerm() > 0) {
             othersHaveEntries = true;
         }
-        if (hasEntries || othersHaveEntries) {
+        // in this order: the last answer may tell of entries, and then nobody is awaited
+        if (!awaitedPeers().isEmpty() || hasEntries || othersHaveEntries) {
             requireComplete();
         } else if (!request.getPreVote()) { // a majority has passed the pre-vote, so it is empty
             complete();

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,14 +36,21 @@ public record Peers(String self, Connections connections) {
 
     /** What they know of this member's disk. */
     Map<RaftMember, VouchAnswer> vouch(Collection<RaftMember> members) {
-        return ask(
-                members,
-                peer -> peer.vouch(VouchRequest.newBuilder().setMember(self).build()));
+        return ask(members, this::vouchFor, LOG::info);
+    }
+
+    /** As {@link #vouch}, for a caller that asks again and again, and names the silent members itself. */
+    Map<RaftMember, VouchAnswer> vouchQuietly(Collection<RaftMember> members) {
+        return ask(members, this::vouchFor, LOG::debug);
+    }
+
+    private Future<VouchAnswer> vouchFor(MemberFutureStub peer) {
+        return peer.vouch(VouchRequest.newBuilder().setMember(self).build());
     }
 
     /** What {@code RaftLeaseNode.status()} returns there. */
     public Map<RaftMember, JsonNode> status(Collection<RaftMember> members) {
-        Map<RaftMember, StatusAnswer> answers = ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()));
+        Map<RaftMember, StatusAnswer> answers = ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()), LOG::info);
         Map<RaftMember, JsonNode> all = new LinkedHashMap<>();
         answers.forEach((member, answer) -> {
             try {
@@ -58,7 +66,7 @@ public record Peers(String self, Connections connections) {
         return status.path("state").asText().equals("leading");
     }
 
-    private <A> Map<RaftMember, A> ask(Collection<RaftMember> members, Function<MemberFutureStub, Future<A>> question) {
+    private <A> Map<RaftMember, A> ask(Collection<RaftMember> members, Function<MemberFutureStub, Future<A>> question, Consumer<String> log) {
         Map<RaftMember, Future<A>> asked = new LinkedHashMap<>();
         for (RaftMember member : members) {
             if (!member.id().equals(self)) {
@@ -74,7 +82,7 @@ public record Peers(String self, Connections connections) {
                 answers.put(member, answer.get());
             } catch (ExecutionException e) {
                 connections.failed(member.address());
-                LOG.info("{} does not answer: {}", member, e.getMessage());
+                log.accept(member + " does not answer: " + e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted while the other members were asked", e);
