@@ -1,6 +1,5 @@
 package io.leasehold.client;
 
-import java.util.Optional;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Durations;
 import io.leasehold.HolderId;
@@ -19,6 +18,7 @@ import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;

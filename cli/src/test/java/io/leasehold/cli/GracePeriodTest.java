@@ -52,8 +52,12 @@ class GracePeriodTest {
                 assertThat(exec.exitCode()).isZero();
                 assertThat(exec.out()).contains("ran");
                 await().atMost(Duration.ofMinutes(1)).until(() -> elect.err().contains("elected with token"));
-                assertThat(exec.err()).containsOnlyOnce("A grace period has begun").doesNotContain("does not answer");
-                assertThat(elect.err()).containsOnlyOnce("A grace period has begun").doesNotContain("does not answer");
+                assertThat(exec.err())
+                        .containsOnlyOnce("A grace period has begun")
+                        .doesNotContain("does not answer");
+                assertThat(elect.err())
+                        .containsOnlyOnce("A grace period has begun")
+                        .doesNotContain("does not answer");
             }
         }
     }
@@ -61,7 +65,8 @@ class GracePeriodTest {
     @Test
     void doctorSaysWhatIsLostWithoutOne() {
         try (RunningServer redis = new RedisLauncher(directory).start()) {
-            assertThat(Invocation.of("doctor", redis.uri() + "?grace-period=off").out())
+            assertThat(Invocation.of("doctor", redis.uri() + "?grace-period=off")
+                            .out())
                     .contains("no grace period", "grace-period is off. A key can have two holders");
         }
     }

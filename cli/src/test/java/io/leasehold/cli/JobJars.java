@@ -86,14 +86,7 @@ final class JobJars {
         List<String> line =
                 RunningCommand.commandLineOf(List.of("-XX:ArchiveClassesAtExit=" + ARCHIVE), JAR.toString());
         try (RunningCommand job = RunningCommand.start(
-                line,
-                directory,
-                Path.of("/dev/null"),
-                Map.of("LEASEHOLD_MOVING_TO", ""),
-                "exec",
-                "k",
-                "--",
-                "true")) {
+                line, directory, Path.of("/dev/null"), Map.of("LEASEHOLD_MOVING_TO", ""), "exec", "k", "--", "true")) {
             int unused = job.exitCode();
         }
     }

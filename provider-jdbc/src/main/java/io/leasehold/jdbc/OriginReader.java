@@ -21,7 +21,7 @@ final class OriginReader {
     /** A server that has replayed no log was promoted before its start. Else a checkpoint follows on the new timeline, whose time has whole seconds. */
     private static final String PROMOTED_ON_POSTGRESQL =
             "case when pg_is_in_recovery() then null when pg_last_wal_replay_lsn() is null then "
- + "cast(extract(epoch from pg_postmaster_start_time()) * 1000000 as bigint) else coalesce("
+                    + "cast(extract(epoch from pg_postmaster_start_time()) * 1000000 as bigint) else coalesce("
                     + "(select cast(extract(epoch from checkpoint_time) as bigint) * 1000000 + 1000000 from pg_control_checkpoint()"
                     + " where lpad(upper(to_hex(timeline_id)), 8, '0') = " + TIMELINE + "), {now}) end,"
                     + " case when not pg_is_in_recovery() then nullif(" + TIMELINE + ", '00000001') end";
@@ -87,8 +87,10 @@ final class OriginReader {
             Loss unlessLost = hasAllCommits ? Loss.RULED_OUT : Loss.UNKNOWN;
             return new Origin(hasLostCommits ? Loss.POSSIBLE : unlessLost, began, now, timeline, "");
         }
-        if (isMySql && (row.getObject(11) != null
-                || former.filter(seen -> !serverId(seen.life()).equals(serverId(life))).isPresent())) {
+        if (isMySql
+                && (row.getObject(11) != null
+                        || former.filter(seen -> !serverId(seen.life()).equals(serverId(life)))
+                                .isPresent())) {
             return new Origin(Loss.POSSIBLE, now, now);
         }
         if (hasLostCommits) {

@@ -60,7 +60,8 @@ class GracePeriodTest {
 
     private static void assertWrittenBack(Lease lease, SqlServer server, String url) throws InterruptedException {
         await().atMost(LONG)
-                .until(() -> server.run("select count(*) from leasehold where name = 'orders'").equals("1"));
+                .until(() -> server.run("select count(*) from leasehold where name = 'orders'")
+                        .equals("1"));
         try (LeaseClient rival = LeaseClient.open(url)) {
             assertThat(rival.inspect("orders").orElseThrow().generation())
                     .isEqualTo(lease.token().generation());
@@ -128,7 +129,8 @@ class GracePeriodTest {
             try (SqlServer pooler = SqlServer.pgBouncer(third, standby, "transaction");
                     LeaseClient rival = LeaseClient.open(pooler.url())) {
                 assertInGracePeriod(rival);
-                try (Lease next = rival.tryAcquire(LeaseSpec.of("orders").waitOutDeadHolder()).orElseThrow()) {
+                try (Lease next = rival.tryAcquire(LeaseSpec.of("orders").waitOutDeadHolder())
+                        .orElseThrow()) {
                     assertThat(lease.isHeld()).isFalse();
                     assertThat(next.token()).isGreaterThan(lease.token());
                 }
@@ -142,7 +144,9 @@ class GracePeriodTest {
         try (SqlServer primary = SqlServer.postgres(first);
                 SqlServer standby = SqlServer.standby(second, primary)) {
             primary.run("alter system set synchronous_standby_names = '*'", "select pg_reload_conf()");
-            await().atMost(LONG).until(() -> primary.run("select count(*) from pg_stat_replication where sync_state = 'sync'").equals("1"));
+            await().atMost(LONG)
+                    .until(() -> primary.run("select count(*) from pg_stat_replication where sync_state = 'sync'")
+                            .equals("1"));
             try (LeaseClient running = LeaseClient.open(both(primary, standby))) {
                 running.acquire(OTHER, LONG).close();
                 primary.process().kill();

@@ -33,7 +33,8 @@ final class MasterBacking {
     synchronized Address heard(Address master) {
         knownToSentinels = master.replicas();
         // without a replica, no server can take over
-        if (master.quorum().compareTo(Quorum.MISSING) > 0 || (master.quorum() == Quorum.MISSING && master.replicas() == 0)) {
+        if (master.quorum().compareTo(Quorum.MISSING) > 0
+                || (master.quorum() == Quorum.MISSING && master.replicas() == 0)) {
             backed = master;
             mostReached = Math.min(mostReached, master.replicas()); // an operator has removed the others
         }

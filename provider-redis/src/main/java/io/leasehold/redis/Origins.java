@@ -1,6 +1,5 @@
 package io.leasehold.redis;
 
-import java.util.OptionalLong;
 import io.leasehold.LeaseClock;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
@@ -13,6 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -122,8 +122,10 @@ final class Origins {
             long age = TimeUnit.SECONDS.toMicros(secondsWithReplicas(server.connection(deadline), deadline));
             return Optional.of(new Origin(Loss.POSSIBLE, now - age, now));
         }
-        if (heard.lossNanos().isPresent()) { // not its uptime: it may have run beside the former one, as in a rolling update
-            return Optional.of(new Origin(Loss.POSSIBLE, now - microsSince(heard.lossNanos().getAsLong()), now));
+        if (heard.lossNanos()
+                .isPresent()) { // not its uptime: it may have run beside the former one, as in a rolling update
+            return Optional.of(new Origin(
+                    Loss.POSSIBLE, now - microsSince(heard.lossNanos().getAsLong()), now));
         }
         long began = now - TimeUnit.SECONDS.toMicros(uptimeSeconds(facts)) - microsSince(heard.atNanos());
         return Optional.of(new Origin(Loss.UNKNOWN, began, now));

@@ -77,7 +77,11 @@ final class SlotMap {
                 .toList();
         RedisClusterClient hasty = RedisClusterClient.create(cluster.getResources(), nodes);
         hasty.setOptions(ClusterClientOptions.builder(cluster.getOptions())
-                .socketOptions(cluster.getOptions().getSocketOptions().mutate().connectTimeout(PATIENCE).build())
+                .socketOptions(cluster.getOptions()
+                        .getSocketOptions()
+                        .mutate()
+                        .connectTimeout(PATIENCE)
+                        .build())
                 .topologyRefreshOptions(ClusterTopologyRefreshOptions.create())
                 .build());
         var unused = hasty.refreshPartitionsAsync().whenComplete((done, error) -> {

@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class AddressTest {
 
-    private static final Address FORMER = new Address(RedisURI.create("first", 6379), 5, Set.of(0, 1), 0, 0, Address.Quorum.NOT_ASKED);
+    private static final Address FORMER =
+            new Address(RedisURI.create("first", 6379), 5, Set.of(0, 1), 0, 0, Address.Quorum.NOT_ASKED);
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
@@ -26,7 +27,8 @@ class AddressTest {
     void onlyANewerEpochOrANewSetUpReplacesAMaster(
             String situation, String host, int port, long epoch, int sentinel, long millisLater, boolean replaces) {
         long askedNanos = TimeUnit.MILLISECONDS.toNanos(millisLater);
-        Address named = new Address(RedisURI.create(host, port), epoch, Set.of(sentinel), askedNanos, 0, Address.Quorum.NOT_ASKED);
+        Address named = new Address(
+                RedisURI.create(host, port), epoch, Set.of(sentinel), askedNanos, 0, Address.Quorum.NOT_ASKED);
         assertThat(named.replaces(FORMER)).as(situation).isEqualTo(replaces);
     }
 }

@@ -6,9 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.LossReason;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
-import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.tck.ChosenMessage;
@@ -86,8 +84,7 @@ class DisconnectionTest {
         server.process().kill();
         server.process().start();
         client.assertWritesBack(guard); // the server keeps no log
-client.acquire("after");
-        
+        client.acquire("after");
     }
 
     @Test

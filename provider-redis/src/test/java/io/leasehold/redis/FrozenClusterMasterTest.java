@@ -31,7 +31,9 @@ class FrozenClusterMasterTest {
                     .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
                     .build());
             try (LeaseClient byUri = LeaseClient.open(servers.uri());
-                    LeaseClient borrowed = LeaseClient.builder().provider(RedisLeases.using(own, node)).open();
+                    LeaseClient borrowed = LeaseClient.builder()
+                            .provider(RedisLeases.using(own, node))
+                            .open();
                     Lease one = byUri.acquire("orders", LONG);
                     Lease other = borrowed.acquire("orders", LONG)) {
                 master.process().pause();

@@ -59,7 +59,9 @@ class GracePeriodTest {
                     .isInstanceOf(LeaseUnavailableException.class)
                     .hasMessageContaining("grace period");
 
-            assertThat(rival.admin().list("", LONG)).extracting(LeaseRecord::key).containsExactly("orders");
+            assertThat(rival.admin().list("", LONG))
+                    .extracting(LeaseRecord::key)
+                    .containsExactly("orders");
             rival.admin().forget("", Duration.ZERO, LONG);
             assertThat(server.<Long>run(0, redis -> redis.exists(NOTE))).isOne();
         }
@@ -111,7 +113,8 @@ class GracePeriodTest {
             server.process().killAndRestart();
 
             try (LeaseClient rival = LeaseClient.open(uri(server.port()));
-                    Lease next = rival.tryAcquire(LeaseSpec.of("orders").waitOutDeadHolder()).orElseThrow()) {
+                    Lease next = rival.tryAcquire(LeaseSpec.of("orders").waitOutDeadHolder())
+                            .orElseThrow()) {
                 assertThat(lease.isHeld()).isFalse();
                 assertThat(next.token()).isGreaterThan(lease.token());
             }
@@ -129,7 +132,8 @@ class GracePeriodTest {
             next.command("CONFIG", "SET", "port", Integer.toString(former.port()));
             await().atMost(LONG).ignoreExceptions().until(() -> client.generation("orders") == 0);
 
-            assertThatThrownBy(() -> client.provider().acquire(Opened.request("orders", 0, 1, Duration.ofSeconds(4)), LONG))
+            assertThatThrownBy(() ->
+                            client.provider().acquire(Opened.request("orders", 0, 1, Duration.ofSeconds(4)), LONG))
                     .hasMessageContaining("grace period");
         }
     }

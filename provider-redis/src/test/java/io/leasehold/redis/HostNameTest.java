@@ -3,7 +3,6 @@ package io.leasehold.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.FencingToken;
-import io.leasehold.LossReason;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
@@ -102,7 +101,7 @@ class HostNameTest {
             LeaseGuard lost = holder.acquire("orders");
             takeOver();
             holder.assertWritesBack(lost);
-holder.release(lost);
+            holder.release(lost);
             assertThat(contender.acquire("orders").token()).isGreaterThan(lost.token());
         }
     }

@@ -7,7 +7,6 @@ import io.leasehold.FencingToken;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.LossReason;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
@@ -83,7 +82,7 @@ class SentinelFailoverTest {
         try (Opened client = hasty()) {
             LeaseGuard lost = missedByReplicas(() -> acquire(client, "first"));
             client.assertWritesBack(lost);
-client.release(lost);
+            client.release(lost);
             assertThat(client.acquireOnceFree("first", 1).token()).isGreaterThan(lost.token());
         }
     }

@@ -121,7 +121,9 @@ class SentinelQuorumTest {
                 holder.tryAcquire("short-" + i).orElseThrow().close();
             }
             assertHeldFor(TTL, leases);
-            assertThat(servers.connectionsToSentinel() - before).as("with that of the question").isOne();
+            assertThat(servers.connectionsToSentinel() - before)
+                    .as("with that of the question")
+                    .isOne();
         }
     }
 

@@ -128,8 +128,8 @@ final class SentinelServers implements AutoCloseable {
 
     /** How many the first sentinel has ever accepted. */
     long connectionsToSentinel() {
-        return Long.parseLong(onSentinel(redis -> redis.info("stats"))
-                .replaceAll("(?s).*total_connections_received:(\\d+).*", "$1"));
+        return Long.parseLong(
+                onSentinel(redis -> redis.info("stats")).replaceAll("(?s).*total_connections_received:(\\d+).*", "$1"));
     }
 
     /** As an operator does while all servers are healthy. */

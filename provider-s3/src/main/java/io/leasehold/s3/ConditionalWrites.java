@@ -78,9 +78,8 @@ final class ConditionalWrites {
      */
     void requireConditions(String object, String harm, RequestRunner<S3Client> requests, Deadline deadline)
             throws Exception {
-        // after the first write, the object is there
-        if (isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline)
-                && isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline)) {
+        boolean wasCreated = isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline);
+        if (wasCreated && isProbeApplied(object, "If-None-Match", Version.ABSENT, requests, deadline)) {
             throw ignored("If-None-Match", harm);
         }
         if (isProbeApplied(object, "If-Match", new Version("\"another\""), requests, deadline)) {

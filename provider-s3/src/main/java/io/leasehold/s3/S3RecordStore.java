@@ -208,7 +208,10 @@ final class S3RecordStore extends BlockingStore<S3Client> {
         private Listing(String prefix, Supplier<Duration> timeouts) {
             this.prefix = prefix;
             this.timeouts = timeouts;
-            this.starts = new ArrayDeque<>(ConditionalWrites.DIRECTORY_BUCKET.matcher(bucket).matches() ? List.of(names.folder()) : names.prefixes(prefix));
+            this.starts = new ArrayDeque<>(
+                    ConditionalWrites.DIRECTORY_BUCKET.matcher(bucket).matches()
+                            ? List.of(names.folder())
+                            : names.prefixes(prefix));
         }
 
         @Override

@@ -66,7 +66,8 @@ final class SessionsBesideCurator {
 
     /** Each new session asks the application's client for the servers, because that may follow a change of the ensemble. */
     private static Connection session(Connection borrowed, Duration timeout) {
-        return Connection.owned(ZooKeeperProviderFactory.client(timeout, borrowed.current().getClientConfig())
+        return Connection.owned(ZooKeeperProviderFactory.client(
+                        timeout, borrowed.current().getClientConfig())
                 .ensembleProvider(new FixedEnsembleProvider(borrowed.servers().get()) {
                     @Override
                     public String getConnectionString() {

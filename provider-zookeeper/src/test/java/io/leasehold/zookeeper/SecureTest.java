@@ -75,9 +75,12 @@ class SecureTest {
 
     /** The application has set its client up as the URI would. */
     private static void requireOwnSessionsBesideCurator(String uri) throws Exception {
-        try (CuratorFramework curator = ZooKeeperProviderFactory.client(ProviderSettings.parse(uri)).build()) {
+        try (CuratorFramework curator =
+                ZooKeeperProviderFactory.client(ProviderSettings.parse(uri)).build()) {
             curator.start();
-            try (LeaseClient leases = LeaseClient.builder().provider(ZooKeeperLeases.using(curator)).open()) {
+            try (LeaseClient leases = LeaseClient.builder()
+                    .provider(ZooKeeperLeases.using(curator))
+                    .open()) {
                 curator.getZookeeperClient().getZooKeeper().close();
                 leases.tryAcquire("beside-curator").orElseThrow().release();
             }

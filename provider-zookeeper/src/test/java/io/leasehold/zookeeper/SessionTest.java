@@ -60,8 +60,8 @@ class SessionTest {
     @Test
     void leasesDoNotDependOnTheSessionOfAFramework() throws Exception {
         try (FaultProxy path = FaultProxy.to(SERVER.address());
-                CuratorFramework curator =
-                        CuratorFrameworkFactory.newClient("127.0.0.1:" + path.address().getPort(), new RetryForever(10))) {
+                CuratorFramework curator = CuratorFrameworkFactory.newClient(
+                        "127.0.0.1:" + path.address().getPort(), new RetryForever(10))) {
             curator.start();
             try (LeaseClient leases = LeaseClient.builder()
                     .provider(ZooKeeperLeases.using(curator).namespace(namespace))
@@ -78,7 +78,8 @@ class SessionTest {
         try (CuratorFramework curator = curatorWithPassword()) {
             curator.create().withACL(Ids.OPEN_ACL_UNSAFE).forPath("/" + namespace, new byte[0]);
             try (LeaseClient leases = LeaseClient.builder()
-                    .provider(ZooKeeperLeases.using(curator).namespace(namespace).acl(Ids.CREATOR_ALL_ACL))
+                    .provider(
+                            ZooKeeperLeases.using(curator).namespace(namespace).acl(Ids.CREATOR_ALL_ACL))
                     .open()) {
                 leases.tryAcquire("k").orElseThrow().release();
             }
@@ -96,7 +97,8 @@ class SessionTest {
                 .build()) {
             curator.start();
             try (LeaseClient leases = LeaseClient.builder()
-                    .provider(ZooKeeperLeases.using(curator).namespace(namespace).connectTimeout(Duration.ofSeconds(4)))
+                    .provider(
+                            ZooKeeperLeases.using(curator).namespace(namespace).connectTimeout(Duration.ofSeconds(4)))
                     .open()) {
                 leases.tryAcquire("k").orElseThrow().release();
             }

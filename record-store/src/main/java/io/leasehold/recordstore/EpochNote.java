@@ -66,8 +66,10 @@ final class EpochNote {
                     note.map(stored -> stored.record().attributes()).orElse(Map.of());
             // a note of a former epoch counts too, so that a second restart does not end the grace period
             long byBoth = Math.min(origin.began(), timeIn(key, noted));
-            boolean isNewTimeline = !origin.timeline().isEmpty() && !origin.timeline().equals(noted.get(TIMELINE));
-            boolean isNews = isNewTimeline || (origin.loss() != Loss.UNKNOWN && !life.name().equals(noted.get(EPOCH)));
+            boolean isNewTimeline =
+                    !origin.timeline().isEmpty() && !origin.timeline().equals(noted.get(TIMELINE));
+            boolean isNews = isNewTimeline
+                    || (origin.loss() != Loss.UNKNOWN && !life.name().equals(noted.get(EPOCH)));
             if (!isNews) {
                 return Optional.of(byBoth);
             }
@@ -93,7 +95,8 @@ final class EpochNote {
     private boolean write(String key, Version expected, Origin origin, long lostUntil) throws Exception {
         LeaseRecord note = life.sign(new LeaseRecord.Builder(key)
                 .generation(GENERATION)
-                .attributes(Map.of(EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(lostUntil)))
+                .attributes(
+                        Map.of(EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(lostUntil)))
                 .build());
         return retries.send(
                         deadline.required("the write of " + key),

@@ -14,6 +14,7 @@ import io.leasehold.recordstore.RecordStore.Origin.Loss;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -111,7 +112,9 @@ final class GracePeriod implements GracePeriods {
     /** A client that knows more than a later one could find out always leaves the note. Others read it only while the epoch is young. */
     private boolean suffices(Known known, Duration ttl) {
         return known.isFinal()
-                || (known.origin().loss() == Loss.UNKNOWN && known.origin().timeline().isEmpty() && left(known, ttl).isZero());
+                || (known.origin().loss() == Loss.UNKNOWN
+                        && known.origin().timeline().isEmpty()
+                        && left(known, ttl).isZero());
     }
 
     private Optional<Known> ask(String key, Life life, Duration timeout) throws Exception {
@@ -140,7 +143,7 @@ final class GracePeriod implements GracePeriods {
         Deadline deadline = new Deadline(timeout, clock);
         var unused = RecordScan.answerOf(
                 "could not ask the server for its epoch", () -> retries.send(timeout, left -> store.read(key, left)));
-        Duration ttl = longestTtl.get();
+        Duration ttl = Objects.requireNonNull(longestTtl.get());
         Optional<String> whyNever = learn(key, store.life(key), ttl, deadline.left())
                 .map(known -> known.origin().whyNoGracePeriod())
                 .filter(why -> !why.isEmpty());

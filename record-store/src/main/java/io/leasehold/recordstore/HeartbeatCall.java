@@ -103,7 +103,8 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
     /** A grant that is missing was not deleted if another server has taken over since it was last confirmed. */
     private HeartbeatResult explained(HeartbeatResult result) {
         Life life = store.life(key);
-        boolean isNewLife = !life.equals(Life.ENDLESS) && confirmedNanos.isPresent()
+        boolean isNewLife = !life.equals(Life.ENDLESS)
+                && confirmedNanos.isPresent()
                 && confirmedNanos.getAsLong() - life.seenNanos() < 0
                 && attempts.issued(guard.leaseId());
         return isNewLife && result instanceof Lost lost && lost.reason() == LossReason.MISSING

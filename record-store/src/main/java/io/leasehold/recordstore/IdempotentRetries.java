@@ -54,7 +54,10 @@ final class IdempotentRetries {
         try {
             return write.within(timeout);
         } catch (Exception first) {
-            if (!Causes.include(first, IOException.class) || !mayPass(first) || !mayRepeat.test(first) || deadline.isOver()) {
+            if (!Causes.include(first, IOException.class)
+                    || !mayPass(first)
+                    || !mayRepeat.test(first)
+                    || deadline.isOver()) {
                 throw first;
             }
             try {

@@ -307,8 +307,10 @@ final class OwnSession implements SharedHeartbeat {
             if (write.isEmpty()) {
                 return;
             }
-            Written answer =
-                    all.retries.resend(deadline.required(what), left -> store.compareAndSet(key, write.get().expected(), write.get().record(), left));
+            Written answer = all.retries.resend(
+                    deadline.required(what),
+                    left -> store.compareAndSet(
+                            key, write.get().expected(), write.get().record(), left));
             if (answer.version().isPresent()) {
                 applied(write.get().record().generation(), answer.version().get(), sent);
                 return;

@@ -254,7 +254,8 @@ interface FencingRules {
 
     /** A provider that reports a grace period grants no key whose holder it may have lost. */
     private static void requireNoGrantInGracePeriod(Kit kit, KitClient client) {
-        Duration left = Unchecked.call(() -> GracePeriods.of(client.leases(), kit.timeout())).left();
+        Duration left = Unchecked.call(() -> GracePeriods.of(client.leases(), kit.timeout()))
+                .left();
         if (left.compareTo(LeaseSpec.DEFAULT_TTL.dividedBy(2)) > 0) {
             assertThat(catchThrowable(() -> client.tryAcquireNow(kit.key("forgotten"), LeaseSpec.DEFAULT_TTL)))
                     .as("an acquire with %s of the grace period left", left)

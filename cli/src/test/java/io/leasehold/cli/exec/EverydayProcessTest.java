@@ -109,18 +109,34 @@ class EverydayProcessTest {
 
         String offered = refused.err().replaceAll("(?s).*pass --provider (file:\\S+).*", "$1");
         assertThat(offered).endsWith("/state/leasehold/leases");
-        assertThat(run(Map.of(variable, value), "exec", "--provider", offered, "k", "--", "echo", "ran").out())
+        assertThat(run(Map.of(variable, value), "exec", "--provider", offered, "k", "--", "echo", "ran")
+                        .out())
                 .contains("ran");
     }
 
     /** The outer command only starts a copy of the shell that is named cron. */
     @Test
     void aJobOfCronNeedsAStore() throws Exception {
-        Path cron = Files.copy(Path.of("/bin/sh").toRealPath(), directory.resolve("cron"), StandardCopyOption.COPY_ATTRIBUTES);
+        Path cron = Files.copy(
+                Path.of("/bin/sh").toRealPath(), directory.resolve("cron"), StandardCopyOption.COPY_ATTRIBUTES);
         Invocation refused = run(
-                "exec", store(), "outer", "--", cron.toString(), "-c", "\"$@\"; exit $?", "cron",
+                "exec",
+                store(),
+                "outer",
+                "--",
+                cron.toString(),
+                "-c",
+                "\"$@\"; exit $?",
+                "cron",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp", System.getProperty("java.class.path"), Main.class.getName(), "exec", "k", "--", "echo", "ran");
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                "exec",
+                "k",
+                "--",
+                "echo",
+                "ran");
         assertThat(refused.exitCode()).isEqualTo(64);
         assertThat(refused.err()).contains("cron reads no profile");
     }

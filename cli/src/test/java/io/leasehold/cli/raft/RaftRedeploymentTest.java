@@ -18,8 +18,7 @@ class RaftRedeploymentTest {
                 directory, "raft", "start", "--id", "n1", "--peers", "n1=" + address, "--directory", directory + "/n1");
         try (member) {
             // The command's class path has etcd's Netty, so the server needs the manual's option.
-            Redeployment.requireUnloaded(
-                    "raft://" + address + "?connect-timeout=1m");
+            Redeployment.requireUnloaded("raft://" + address + "?connect-timeout=1m");
         }
     }
 }

@@ -47,7 +47,7 @@ class GraceStayTest {
 
     @Test
     void theMinimumHoldCountsFromTheGrant() {
-        CompletableFuture<Lease> run = client.acquireAsync(JOB.atLeastFor(Duration.ofSeconds(8)), Duration.ZERO);
+        CompletableFuture<Lease> run = client.acquireAsync(JOB.minimumHold(Duration.ofSeconds(8)), Duration.ZERO);
         bench.advance(Bench.TTL.plusSeconds(1));
         run.getNow(null).close();
 
@@ -62,7 +62,10 @@ class GraceStayTest {
         bench.advance(Bench.TTL.minusMillis(1));
         Lease winner = bench.acquire("a");
         bench.advance(Duration.ofSeconds(3));
-        assertThat(hasty).failsWithin(Duration.ZERO).withThrowableThat().withCauseInstanceOf(LeaseHeldByOtherException.class);
+        assertThat(hasty)
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withCauseInstanceOf(LeaseHeldByOtherException.class);
         assertThat(patient).isNotDone();
 
         winner.close();

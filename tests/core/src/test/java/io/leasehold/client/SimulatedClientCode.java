@@ -59,7 +59,8 @@ public final class SimulatedClientCode implements ClientCode {
     }
 
     private static StoreFeatures.Builder features(boolean createsFirst) {
-        StoreFeatures.Builder features = StoreFeatures.builder().oneServer(true).repeatAfter(SocketException.class::isInstance);
+        StoreFeatures.Builder features =
+                StoreFeatures.builder().oneServer(true).repeatAfter(SocketException.class::isInstance);
         return createsFirst ? features.createFirst() : features;
     }
 

@@ -53,7 +53,7 @@ class BrokenConnectionTest {
     @Test
     void aSecondFailureLeavesTheOutcomeUnknown() throws Exception {
         LeaseGuard lease = bench.grant(provider, "h");
-        breakNextWrite(() -> bench.store.next(Fault.UNAVAILABLE));
+        breakNextWrite(() -> bench.store.nextWrites(Fault.UNAVAILABLE));
 
         assertThatThrownBy(() -> bench.beat(provider, lease)).isInstanceOf(LeaseOutcomeUnknownException.class);
     }

@@ -111,6 +111,8 @@ class GracePeriodTest {
         bench.clock.advance(TTL);
 
         bench.grant(bench.a, "h");
-        assertThat(bench.admin(bench.a).list("", TIMEOUT)).singleElement().matches(record -> record.key().equals(KEY));
+        assertThat(bench.admin(bench.a).list("", TIMEOUT))
+                .singleElement()
+                .matches(record -> record.key().equals(KEY));
     }
 }

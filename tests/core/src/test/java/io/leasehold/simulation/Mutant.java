@@ -103,7 +103,8 @@ enum Mutant {
     REFUSAL_RESTS_ON_A_REMEMBERED_RECORD(
             "recordstore/CasLoop.java", "if (isRead || InGracePeriod", "if (true || InGracePeriod"),
     NOTE_NOT_WRITTEN("recordstore/EpochNote.java", "if (write(key,", "if (true || write(key,"),
-    NOTE_TELLS_NO_AGE("recordstore/EpochNote.java", "Optional.of(byBoth)", "Optional.of(byBoth == 0 ? 0 : origin.began())"),
+    NOTE_TELLS_NO_AGE(
+            "recordstore/EpochNote.java", "Optional.of(byBoth)", "Optional.of(byBoth == 0 ? 0 : origin.began())"),
     NOTE_OF_A_FORMER_EPOCH_IGNORED(
             "recordstore/EpochNote.java",
             "timeIn(key, noted));",

@@ -1,6 +1,5 @@
 package io.leasehold.spring.boot;
 
-import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
@@ -8,6 +7,7 @@ import io.leasehold.ProviderOpener;
 import io.leasehold.ProviderSettings;
 import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.jdbc.JdbcLeases;
+import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.spi.Causes;
 import io.leasehold.spi.WriteLeaseProviderFactory;
 import io.leasehold.spring.LeaseSetupException;
@@ -120,7 +120,8 @@ record StoreChoice(LeaseholdProperties properties, Environment environment, Conf
 
         static ProviderOpener of(DataSource source, Map<String, String> settings) {
             JdbcLeases leases = JdbcLeases.using(source).table(settings.getOrDefault("table", "leasehold"));
-            if (GraceSetting.SETTING.parse(settings.getOrDefault(GraceSetting.SETTING.name(), "on")) == GraceSetting.OFF) {
+            if (GraceSetting.SETTING.parse(settings.getOrDefault(GraceSetting.SETTING.name(), "on"))
+                    == GraceSetting.OFF) {
                 leases = leases.withoutGracePeriod();
             }
             String bound = settings.get(MAX_CONNECTIONS.name());

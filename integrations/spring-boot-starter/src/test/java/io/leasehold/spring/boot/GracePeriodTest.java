@@ -107,12 +107,15 @@ class GracePeriodTest {
         LeaseClient client = instance.getBean(LeaseClient.class);
         LockConfiguration lock = new LockConfiguration(Instant.now(), "shedlock", Duration.ofHours(1), Duration.ZERO);
         return Stream.of(
-                Executors.callable(() -> new LeaseholdLockProvider(client).lock(lock).ifPresent(held -> {
-                    RUNS.add("shedlock");
-                    held.unlock();
-                })),
+                Executors.callable(
+                        () -> new LeaseholdLockProvider(client).lock(lock).ifPresent(held -> {
+                            RUNS.add("shedlock");
+                            held.unlock();
+                        })),
                 () -> {
-                    try (Lease run = ScheduledJob.of(client, LeaseSpec.of("cron")).tryAcquire(DUE).orElse(null)) {
+                    try (Lease run = ScheduledJob.of(client, LeaseSpec.of("cron"))
+                            .tryAcquire(DUE)
+                            .orElse(null)) {
                         return run != null && RUNS.add("cron");
                     }
                 });
@@ -125,7 +128,8 @@ class GracePeriodTest {
                 .hasMessageContaining("grace period");
         assertThatThrownBy(() -> jobs.laterRequest().join()).hasMessageContaining("grace period");
 
-        Health health = instance.getBean("leaseholdHealthIndicator", HealthIndicator.class).health();
+        Health health = instance.getBean("leaseholdHealthIndicator", HealthIndicator.class)
+                .health();
         assertThat(health.getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails()).containsKey("gracePeriodLeft");
     }

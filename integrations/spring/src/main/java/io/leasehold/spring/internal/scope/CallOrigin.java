@@ -20,8 +20,10 @@ public final class CallOrigin {
             "org.springframework.context.support.DefaultLifecycleProcessor");
 
     /** Reactor runs all work in scheduled executors, also that of a request. So does {@code @Async}, if the only executor is a scheduler. */
-    private static final Set<String> HANDED_OVER =
-            Set.of("org.springframework.aop.interceptor.AsyncExecutionInterceptor", "reactor.core.scheduler.SchedulerTask", "reactor.core.scheduler.WorkerTask");
+    private static final Set<String> HANDED_OVER = Set.of(
+            "org.springframework.aop.interceptor.AsyncExecutionInterceptor",
+            "reactor.core.scheduler.SchedulerTask",
+            "reactor.core.scheduler.WorkerTask");
 
     private CallOrigin() {}
 

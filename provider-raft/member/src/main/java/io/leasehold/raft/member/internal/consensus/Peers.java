@@ -50,7 +50,8 @@ public record Peers(String self, Connections connections) {
 
     /** What {@code RaftLeaseNode.status()} returns there. */
     public Map<RaftMember, JsonNode> status(Collection<RaftMember> members) {
-        Map<RaftMember, StatusAnswer> answers = ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()), LOG::info);
+        Map<RaftMember, StatusAnswer> answers =
+                ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()), LOG::info);
         Map<RaftMember, JsonNode> all = new LinkedHashMap<>();
         answers.forEach((member, answer) -> {
             try {
@@ -66,7 +67,8 @@ public record Peers(String self, Connections connections) {
         return status.path("state").asText().equals("leading");
     }
 
-    private <A> Map<RaftMember, A> ask(Collection<RaftMember> members, Function<MemberFutureStub, Future<A>> question, Consumer<String> log) {
+    private <A> Map<RaftMember, A> ask(
+            Collection<RaftMember> members, Function<MemberFutureStub, Future<A>> question, Consumer<String> log) {
         Map<RaftMember, Future<A>> asked = new LinkedHashMap<>();
         for (RaftMember member : members) {
             if (!member.id().equals(self)) {
