@@ -38,7 +38,7 @@ metadata:
 spec:
   serviceName: leasehold
   replicas: 3
-  # The first member is ready when it has found a second one.
+  # A new group forms only when all members run.
   podManagementPolicy: Parallel
   # An upgrade restarts one member after the other, and waits until each is ready.
   updateStrategy: {type: RollingUpdate}

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.apache.curator.ensemble.fixed.FixedEnsembleProvider;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
@@ -34,19 +35,26 @@ final class SessionsBesideCurator {
     /** Blocks. Empty if our session does not connect, does not find the namespace, or lacks a login of the borrowed one. */
     static Optional<Connection> open(Connection borrowed, Layout layout, Duration timeout) throws InterruptedException {
         Deadline deadline = Connection.deadline(timeout);
+        String atOpening = borrowed.servers().get();
+        String chroot = atOpening.substring(hostsIn(atOpening).length());
+        Supplier<String> servers = () -> hostsIn(borrowed.servers().get()) + chroot;
         Set<ACL> logins;
         Connection own;
         try {
             logins = loginsOf(borrowed, layout, deadline);
-            own = session(borrowed, ZooKeeperProviderFactory.DEFAULT_SESSION_TIMEOUT);
-        } catch (LeaseUnavailableException | CompletionException e) {
+            own = session(borrowed, servers, ZooKeeperProviderFactory.DEFAULT_SESSION_TIMEOUT);
+        } catch (LeaseUnavailableException | CompletionException | LinkageError e) { // an old Curator lacks a method
             return without(e.toString());
         }
         boolean isKept = false;
         try {
+            if (creationOf(own, layout, deadline) != creationOf(borrowed, layout, deadline)) {
+                return without("its connect string has lost the chroot, as with Curator 5.5");
+            }
             isKept = loginsOf(own, layout, deadline).equals(logins);
             return isKept
-                    ? Optional.of(own.withHeartbeatsOver(() -> session(borrowed, HeartbeatConnection.SESSION_TIMEOUT)))
+                    ? Optional.of(own.withHeartbeatsOver(
+                            () -> session(borrowed, servers, HeartbeatConnection.SESSION_TIMEOUT)))
                     : without("another session would lack its login");
         } catch (LeaseUnavailableException | CompletionException e) {
             return without(e.toString());
@@ -58,22 +66,33 @@ final class SessionsBesideCurator {
     }
 
     private static Optional<Connection> without(String reason) {
-        LOG.info(
+        LOG.warn(
                 "leases use the session of the Curator client, so a silent server ends them unless its session timeout is below half the ttl: {}",
                 reason);
         return Optional.empty();
     }
 
     /** Each new session asks the application's client for the servers, because that may follow a change of the ensemble. */
-    private static Connection session(Connection borrowed, Duration timeout) {
-        return Connection.owned(ZooKeeperProviderFactory.client(
-                        timeout, borrowed.current().getClientConfig())
-                .ensembleProvider(new FixedEnsembleProvider(borrowed.servers().get()) {
-                    @Override
-                    public String getConnectionString() {
-                        return borrowed.servers().get();
-                    }
-                }));
+    private static Connection session(Connection borrowed, Supplier<String> servers, Duration timeout) {
+        return Connection.owned(
+                ZooKeeperProviderFactory.client(timeout, borrowed.current().getClientConfig())
+                        .ensembleProvider(new FixedEnsembleProvider(servers.get()) {
+                            @Override
+                            public String getConnectionString() {
+                                return servers.get();
+                            }
+                        }));
+    }
+
+    private static String hostsIn(String connectString) {
+        return connectString.split("/", 2)[0];
+    }
+
+    /** Differs between two znodes with the same path below different chroots. */
+    private static long creationOf(Connection connection, Layout layout, Deadline deadline)
+            throws InterruptedException {
+        return deadline.await(Requests.stat(connection.connected(WHAT, deadline), layout.root()))
+                .getCzxid();
     }
 
     /** A client does not show its passwords, and servers before 3.7 do not tell who it is. But they put its logins into the ACL of a znode for its creator. */
@@ -89,8 +108,7 @@ final class SessionsBesideCurator {
             if (!Requests.is(Code.INVALIDACL, e)) {
                 throw e;
             }
-            deadline.await(Requests.stat(zk, layout.root())); // it has no login, but must see the namespace
-            return Set.of();
+            return Set.of(); // it has no login
         }
         CompletableFuture<List<ACL>> acl = Requests.acl(zk, path);
         deadline.await(Requests.all(zk, List.of(Op.delete(path, ZnodeVersion.ANY))));

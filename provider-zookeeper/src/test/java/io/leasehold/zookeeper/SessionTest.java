@@ -106,6 +106,31 @@ class SessionTest {
     }
 
     @Test
+    void aChrootThatTheConnectStringDoesNotShowStillCounts() throws Exception {
+        String server = "127.0.0.1:" + SERVER.port();
+        String chroot = "/app-" + namespace;
+        try (CuratorFramework atRoot = curator();
+                CuratorFramework curator = CuratorFrameworkFactory.builder()
+                        .connectString(server)
+                        .zookeeperFactory(
+                                (servers, millis, watcher, readOnly) -> new ZooKeeper(server + chroot, millis, watcher))
+                        .retryPolicy(new RetryForever(10))
+                        .build()) {
+            atRoot.create().forPath(chroot, new byte[0]);
+            curator.start();
+            try (LeaseClient outside = LeaseClient.builder()
+                            .provider(ZooKeeperLeases.using(atRoot).namespace(namespace))
+                            .open();
+                    LeaseClient inside = LeaseClient.builder()
+                            .provider(ZooKeeperLeases.using(curator).namespace(namespace))
+                            .open()) {
+                inside.tryAcquire("k").orElseThrow().release();
+                assertThat(outside.inspect("k")).isEmpty();
+            }
+        }
+    }
+
+    @Test
     void aLeaseOutlivesTheSessionItWasGrantedIn() throws Exception {
         try (CuratorFramework curator = curatorWithPassword();
                 WriteLeaseProvider provider =

@@ -46,13 +46,13 @@ class GraceStayTest {
     }
 
     @Test
-    void theMinimumHoldCountsFromTheGrant() {
+    void theMinimumHoldCountsFromTheGrant() throws InterruptedException {
         CompletableFuture<Lease> run = client.acquireAsync(JOB.minimumHold(Duration.ofSeconds(8)), Duration.ZERO);
         bench.advance(Bench.TTL.plusSeconds(1));
         run.getNow(null).close();
 
         bench.advance(Duration.ofSeconds(4));
-        assertThat(bench.waitFor("a", Duration.ZERO)).isCompletedExceptionally();
+        assertThat(bench.client.tryAcquire(Bench.spec("a"))).isEmpty();
     }
 
     @Test

@@ -34,6 +34,8 @@ import org.quartz.JobDetail;
 import org.quartz.JobExecutionContext;
 import org.quartz.Trigger;
 import org.quartz.TriggerBuilder;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
@@ -62,7 +64,21 @@ class GracePeriodTest {
             RUNS.add("rate");
         }
 
+        @Autowired
+        private ObjectProvider<Jobs> bean;
+
         @Scheduled(fixedRateString = "PT1H")
+        public void callsOthers() throws InterruptedException {
+            var unused = bean.getObject().withFuture();
+            bean.getObject().inTurn();
+        }
+
+        @Leased(value = "turn", waitFor = "5s")
+        public void inTurn() throws InterruptedException {
+            Thread.sleep(1_500);
+            RUNS.add("turn");
+        }
+
         @Leased(value = "async", atLeastFor = "1m")
         public CompletableFuture<Boolean> withFuture() {
             return CompletableFuture.completedFuture(RUNS.add("async"));
@@ -162,7 +178,8 @@ class GracePeriodTest {
                 await().during(Duration.ofSeconds(2))
                         .atMost(Duration.ofSeconds(30))
                         .untilAsserted(() -> assertThat(RUNS)
-                                .containsExactlyInAnyOrder("rate", "async", "permit", "quartz", "shedlock", "cron"));
+                                .containsExactlyInAnyOrder(
+                                        "rate", "async", "permit", "quartz", "shedlock", "cron", "turn", "turn"));
             }));
         } finally {
             threads.shutdownNow();
