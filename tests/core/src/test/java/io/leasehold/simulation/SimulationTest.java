@@ -45,7 +45,6 @@ class SimulationTest {
             Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 947),
             Map.entry(Mutant.CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL, 3),
             Map.entry(Mutant.CONTENDER_BLIND_TO_HEARTBEATS, 2),
-            Map.entry(Mutant.CONTENDER_NEVER_TAKES_OVER, 1120),
             Map.entry(Mutant.FIRST_GRANT_IGNORES_THE_COUNT_OF_WRITES, 3),
             Map.entry(Mutant.SESSION_ALTHOUGH_REFUSED, 9),
             Map.entry(Mutant.SWEEP_RAISES_NO_FLOOR, 8),
@@ -58,7 +57,7 @@ class SimulationTest {
 
     /** Mutants that a certain check must catch, which proves that this check can fail. */
     private static final Map<Mutant, Check> CAUGHT_BY = Map.of(
-            Mutant.CONTENDER_NEVER_TAKES_OVER, Check.IDLE,
+            Mutant.CONTENDER_NEVER_TAKES_OVER, Check.RECOVERY,
             Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, Check.SHORT_WINDOW,
             Mutant.LOST_LEASE_FREED_AT_ONCE, Check.FREED_EARLY,
             Mutant.CLOSE_FREES_KEYS_DURING_WORK, Check.FREED_EARLY,

@@ -13,6 +13,7 @@ import io.leasehold.servers.RedisLauncher;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.shedlock.LeaseholdLockProvider;
 import io.leasehold.spring.Leased;
+import io.leasehold.tck.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -162,7 +163,7 @@ class GracePeriodTest {
                             TaskSchedulingAutoConfiguration.class))
                     .withUserConfiguration(Jobs.class)
                     .withPropertyValues("leasehold.uri=" + redis.uri(), "spring.task.scheduling.pool.size=4");
-            admin.replicaof("127.0.0.1", redis.port());
+            admin.replicaof("127.0.0.1", ServerProcess.freePort());
             admin.replicaofNoOne();
 
             instance.run(one -> instance.run(two -> {
