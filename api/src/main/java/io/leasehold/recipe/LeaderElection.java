@@ -149,6 +149,7 @@ public final class LeaderElection implements AutoCloseable {
     }
 
     LeaderElection begin() {
+        candidate.handle = this;
         candidate.begin();
         return this;
     }

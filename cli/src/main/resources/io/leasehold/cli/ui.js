@@ -3,6 +3,20 @@ const MINUTE = 60_000;
 
 /** What this browser wants to see. */
 const wanted = { find: '', state: '', sort: '', rows: 100, changes: 5, all: false };
+/** The part of it that the address keeps for a reload. */
+const IN_ADDRESS = ['find', 'state', 'sort'];
+
+const MEANINGS = {
+  held: 'The holder sends heartbeats.',
+  overdue: 'The holder is silent, or its process has ended. The next caller gets the key.',
+  revoked: 'An operator has taken the lease away. Its holder may still work, so the key is not free yet.',
+  reserved: 'Nobody holds the key. For a while, only the successor that was named can get it.',
+  'minimum-hold': 'The job has finished, and keeps the key taken so that it does not run again too soon.',
+  finished: 'The job has finished, and its minimum hold is over. The next caller gets the key.',
+  free: 'The next caller gets the key.',
+  unused: 'Nobody has held the key.',
+  unreadable: 'The record is damaged or too new, so nobody gets the key.'
+};
 
 /** The last answer of the server, and how far its clock is ahead of this one. */
 let last = null;
@@ -11,7 +25,9 @@ let ahead = 0;
 const remembered = { who: '', token: '' };
 
 let opened = null; // the lease that the dialog shows
+let changedHandsAt = null;
 let turn = 0;
+let doneTimer = 0;
 let timer = 0;
 let unreachableSince = null;
 
@@ -42,6 +58,12 @@ function fill(target, text, make) {
 }
 
 const now = () => Date.now() + ahead;
+/** Times stand still when the data are old. */
+function shownNow() {
+  const lastLook = Date.parse(last.lastLook);
+  return problem() ? lastLook : Math.min(now(), lastLook + 2 * last.periodMillis + 1000);
+}
+
 const two = number => String(number).padStart(2, '0');
 
 function clock(time, withSeconds = true) {
@@ -72,6 +94,7 @@ async function look() {
   const mine = ++turn;
   const query = new URLSearchParams({ find: wanted.find, state: wanted.state, sort: wanted.sort, rows: wanted.rows, changes: wanted.changes });
   if (wanted.all) query.set('all', '');
+  if (opened) query.set('open', opened.key);
   if (!wantsSingleKeys()) query.set('recipes', '');
   try {
     const answer = await fetch('leases?' + query, { signal: AbortSignal.timeout(10_000) });
@@ -81,13 +104,22 @@ async function look() {
     last = data;
     ahead = Date.parse(data.now) - Date.now();
     unreachableSince = null;
+    if (opened?.key === query.get('open')) follow(data.opened ?? { key: opened.key, shownState: 'unused' });
     show();
   } catch (e) {
     if (mine !== turn) return;
     unreachableSince ??= Date.now();
     showProblem();
+    showTimes();
   }
   timer = setTimeout(look, last ? Math.max(500, last.periodMillis) : 1000);
+}
+
+function want(change) {
+  Object.assign(wanted, change);
+  const kept = new URLSearchParams(IN_ADDRESS.filter(name => wanted[name]).map(name => [name, wanted[name]]));
+  history.replaceState(null, '', '#' + kept);
+  look();
 }
 
 function show() {
@@ -101,18 +133,19 @@ function show() {
   showTimes();
 }
 
+/** Why the data are old; empty if they are not. */
+function problem() {
+  if (unreachableSince) return 'No answer from “leasehold ui” since ' + clock(unreachableSince + ahead) + '. What you see is old.';
+  if (!last?.outage) return '';
+  return (last.lastLook ? 'The store has not answered since ' + clock(Date.parse(last.outage.from)) + '. What you see is from ' + clock(Date.parse(last.lastLook))
+    : 'The store has not answered yet') + '. (' + last.outage.why + ')';
+}
+
 function showProblem() {
-  let problem = '';
-  if (unreachableSince) {
-    problem = 'No answer from “leasehold ui” since ' + clock(unreachableSince + ahead) + '. What you see is old.';
-  } else if (last?.outage && last.lastLook) {
-    problem = 'The store has not answered since ' + clock(Date.parse(last.outage.from)) + '. What you see is from '
-      + clock(Date.parse(last.lastLook)) + '. (' + last.outage.why + ')';
-  } else if (last?.outage) {
-    problem = 'The store has not answered yet. (' + last.outage.why + ')';
+  for (const banner of [$('problem'), $('lease-problem')]) {
+    banner.hidden = problem() === '';
+    fill(banner, problem(), () => foreign(problem()));
   }
-  $('problem').hidden = problem === '';
-  fill($('problem'), problem, () => foreign(problem));
 }
 
 /** The times without looks within the last hour. */
@@ -140,20 +173,20 @@ function showHour() {
   $('strip').replaceChildren(
     ...unseen(from, until).map(([begin, end]) => place(element('div', 'unseen'), begin, end)),
     ...losses.map(([minute, count]) => {
-      const begin = Math.max(from, minute);
-      const bar = place(element('div', 'loss'), begin, begin + span / 60 * 0.85);
+      const bar = place(element('div', 'loss'), Math.max(from, minute), Math.min(until, minute + 0.95 * MINUTE)); // all of its minute
       bar.style.height = Math.max(20, count / most * 100) + '%';
       bar.title = clock(minute, false) + ': ' + count + ' lost';
       return bar;
     }));
   const total = losses.reduce((sum, [, count]) => sum + count, 0);
-  $('strip').setAttribute('aria-label', total === 0 ? 'Nothing was lost.'
+  $('strip').setAttribute('aria-label', total === 0 ? 'No loss was seen.'
     : plural(total, 'lease was lost: ', 'leases were lost: ') + losses.map(([minute, count]) => count + ' at ' + clock(minute, false)).join(', ') + '.');
   const marks = [0, 1, 2, 3].map(quarter => clock(from + quarter * span / 4, span < 10 * MINUTE));
   fill($('scale'), marks.join(), () => [...marks, 'now'].map(mark => element('span', '', mark)));
   const notes = [];
   if (!first) notes.push('Nobody has watched yet.');
-  else if (!total) notes.push(first > hourAgo ? 'Nothing was lost.' : 'Nothing was lost in the last hour.');
+  else if (!total) notes.push('No loss was seen.');
+  if (last.unclearEnds) notes.push(plural(last.unclearEnds, 'lease has', 'leases have') + ' ended between two looks, and the store does not tell how.');
   if (first > hourAgo) notes.push('Watching since ' + clock(first) + '. What was before is not known.');
   const gaps = unseen(Math.max(from, first || until), until);
   if (gaps.length) notes.push('The store was away for ' + duration(gaps.reduce((sum, [begin, end]) => sum + end - begin, 0)) + '.');
@@ -164,8 +197,8 @@ function showChanges() {
   fill($('changes'), JSON.stringify(last.latest), () => last.latest.map(change => element('li', '',
     element('time', '', clock(Date.parse(change.at))),
     element('span', 'state ' + change.kind, change.kind),
-    element('span', '', foreign(change.key)),
-    element('span', '', foreign(change.holder), change.detail && element('span', 'aside', ' – ', foreign(change.detail))))));
+    element('span', 'clamp', foreign(change.key)),
+    element('span', 'clamp three', foreign(change.holder), change.detail && element('span', 'aside', ' – ', foreign(change.detail))))));
   const hidden = last.changes - last.latest.length;
   $('more-changes').hidden = hidden === 0 && wanted.changes === 5;
   fill($('more-changes'), hidden ? 'Show ' + hidden.toLocaleString('en') + ' more' : 'Show fewer');
@@ -174,6 +207,7 @@ function showChanges() {
 function showStates() {
   const states = Object.entries(last.states).filter(([state, count]) => count || state === wanted.state);
   const all = states.reduce((sum, [, count]) => sum + count, 0);
+  const focused = $('states').querySelector(':focus')?.value;
   fill($('states'), JSON.stringify([states, wanted.state]), () => [['', all], ...states].map(([state, count]) => {
     const button = element('button', '', (state || 'all rows') + ' ' + count.toLocaleString('en'));
     button.type = 'button';
@@ -181,6 +215,7 @@ function showStates() {
     button.setAttribute('aria-pressed', String(state === wanted.state));
     return button;
   }));
+  [...$('states').children].find(button => button.value === focused)?.focus({ preventScroll: true });
 }
 
 const rows = new Map();
@@ -191,11 +226,11 @@ const idOf = lease => isRecipe(lease) ? lease.key + '\n' : lease.key;
 /** Long keys mostly differ at their end. */
 function withoutMiddle(key) {
   const characters = [...key];
-  return characters.length <= 64 ? key : characters.slice(0, 16).join('') + '…' + characters.slice(-36).join('');
+  return characters.length <= 100 ? key : characters.slice(0, 16).join('') + '…' + characters.slice(-36).join('');
 }
 
 /** Keeps the row of a key, so that the focus stays on it. */
-function rowOf(lease) {
+function rowOf(lease, label) {
   let row = rows.get(idOf(lease));
   if (!row) {
     row = element('tr');
@@ -205,12 +240,8 @@ function rowOf(lease) {
       cell.setAttribute('role', 'cell');
       row.append(cell);
     }
-    const [, key, holder, since, left] = row.children;
-    if (isRecipe(lease)) { // it has no times, and its summary needs the room
-      holder.colSpan = 3;
-      since.hidden = left.hidden = true;
-    }
-    const button = element('button', '', foreign(withoutMiddle(lease.key)));
+    const [, key, , , left] = row.children;
+    const button = element('button');
     button.title = lease.key;
     button.type = 'button';
     button.addEventListener('click', () => isRecipe(row.lease) ? find(row.lease.key + '/') : openLease(row.lease));
@@ -218,11 +249,13 @@ function rowOf(lease) {
     left.append(element('span', 'time'), element('div', 'gauge', element('div')));
   }
   row.lease = lease;
-  const [state, , holder, , , waiting] = row.children;
+  const [state, key, holder, , , waiting] = row.children;
+  fill(key.firstChild, label, () => foreign(label));
+  state.title = MEANINGS[lease.shownState];
   fill(state, lease.shownState, () => element('span', 'state ' + lease.shownState, lease.shownState));
   const who = isRecipe(lease) ? lease.summary : lease.shownState === 'unreadable' ? lease.why : lease.shownState === 'reserved' ? 'for ' + lease.reservedFor : isTaken(lease) ? lease.holder : '';
   fill(holder, who, () => who ? element('span', 'clamp', foreign(who)) : '');
-  const waiters = lease.waiters ?? [];
+  const waiters = lease.shownWaiters ?? [];
   if (isRecipe(lease)) fill(waiting, lease.waiting ? String(lease.waiting) : '');
   else fill(waiting, waiters.join('\n'), () => waiters.length
     ? [String(waiters.length), element('span', 'aside clamp', 'first ', foreign(waiters[0]))] : '');
@@ -232,14 +265,15 @@ function rowOf(lease) {
 /** Searches as if the text had been typed. */
 function find(text) {
   $('find').value = text;
-  wanted.find = text;
-  look();
+  want({ find: text });
 }
 
 function showRows() {
   const body = $('rows');
   const focused = document.activeElement;
-  const shown = new Map(last.leases.map(lease => [idOf(lease), rowOf(lease)]));
+  const short = last.leases.map(lease => withoutMiddle(lease.key));
+  const labelOf = (lease, i) => short[i] !== lease.key && short.indexOf(short[i]) === short.lastIndexOf(short[i]) ? short[i] : lease.key;
+  const shown = new Map(last.leases.map((lease, i) => [idOf(lease), rowOf(lease, labelOf(lease, i))]));
   let i = 0;
   for (const row of shown.values()) {
     if (body.children[i] !== row) body.insertBefore(row, body.children[i] ?? null);
@@ -253,7 +287,7 @@ function showRows() {
   $('back').hidden = !wantsSingleKeys();
   $('none').hidden = last.found > 0;
   fill($('none'), !last.lastLook ? 'Waiting for the store.' : !last.hasAllKeys ? 'Still reading the keys.'
-    : last.keys === 0 ? 'The store has no keys.' : 'No key fits.');
+    : last.keys === 0 ? 'The store has no keys. One appears as soon as somebody locks it, as with “leasehold exec KEY -- COMMAND”.' : 'No key fits.');
   const hidden = last.found - last.leases.length;
   $('more').hidden = hidden <= 0;
   fill($('more'), 'Show more of ' + plural(last.found, 'row', 'rows'));
@@ -269,13 +303,14 @@ function showTimes() {
   for (const row of rows.values()) {
     const lease = row.lease;
     const [, , , since, left] = row.children;
-    const taken = isTaken(lease);
-    const begin = Date.parse(taken ? lease.acquiredAt : '');
-    fill(since, taken ? clock(begin) + duration(now() - begin) : '', () =>
-      taken ? [clock(begin), element('span', 'aside', ' · ' + duration(now() - begin))] : '');
-    const runs = taken || (lease.shownState === 'reserved' && !isRecipe(lease));
-    const rest = runs ? Date.parse(lease.expiresAt) - now() : 0;
-    fill(left.firstChild, !runs ? '' : duration(rest));
+    const begin = Date.parse(lease.heldSince);
+    const limit = lease.attributes?.['leasehold.atMostFor'];
+    const age = ' · ' + duration(shownNow() - begin) + (limit && !lease.minimumHold ? ' of at most ' + duration(parseInt(limit) * 1000) : '');
+    fill(since, lease.heldSince ? clock(begin) + age : '', () => lease.heldSince ? [clock(begin), element('span', 'aside', age)] : '');
+    const runs = !isRecipe(lease) && !lease.canBeTaken && (isTaken(lease) || lease.shownState === 'reserved');
+    const rest = runs ? Date.parse(lease.expiresAt) - shownNow() : 0;
+    fill(left.firstChild, runs ? duration(rest) : lease.canBeTaken && isTaken(lease) ? 'can be taken' : '');
+    left.firstChild.classList.toggle('runs', runs);
     left.lastChild.hidden = !runs;
     left.lastChild.firstChild.style.width = Math.min(100, Math.max(0, rest / lease.ttlMillis * 100)) + '%';
   }
@@ -284,6 +319,7 @@ function showTimes() {
 
 function openLease(lease) {
   opened = lease;
+  changedHandsAt = null;
   $('change').reset();
   $('who').value = remembered.who;
   $('token').value = remembered.token;
@@ -293,24 +329,32 @@ function openLease(lease) {
   $('lease').showModal();
 }
 
-/** Shows the lease that was opened. If somebody else has the key meanwhile, the dialog says so. */
+/** The dialog follows its key. A reason that was typed for one lease must not end the next. */
+function follow(current) {
+  if (current.leaseId && current.leaseId !== opened.leaseId) {
+    changedHandsAt = now();
+    $('why').value = '';
+  }
+  opened = current;
+}
+
+const forShell = text => "'" + text.replaceAll("'", "'\\''") + "'";
+
 function showLease() {
-  const current = rows.get(opened.key)?.lease;
-  const isSame = current && current.leaseId === opened.leaseId;
-  if (isSame) opened = current;
   const lease = opened;
   fill($('lease-key'), lease.key, () => foreign(lease.key));
   const time = text => clock(Date.parse(text)) + ' (' + duration(now() - Date.parse(text)) + ' ago)';
   const taken = isTaken(lease);
-  const facts = [['State', current && !isSame ? 'this lease is over; the key is ' + current.shownState : lease.shownState]];
-  if (lease.minimumHold) facts.push(['Job', 'has finished' + (taken ? '; its minimum hold keeps the key taken' : '')]);
+  const facts = [['State', lease.shownState + '. ' + MEANINGS[lease.shownState]]];
+  if (changedHandsAt) facts.push(['Changed', 'This is another lease than the one you opened. It was first seen at ' + clock(changedHandsAt) + '.']);
   if (lease.why) facts.push(['Why', lease.why]);
   if (lease.holder) facts.push([taken ? 'Holder' : 'Last holder', lease.holder]);
-  if (taken) facts.push(['Since', time(lease.acquiredAt)], ['Time left', duration(Date.parse(lease.expiresAt) - now())]);
+  if (taken) facts.push(['Since', time(lease.acquiredAt)]);
+  if (taken && !lease.canBeTaken) facts.push(['Time left', duration(Date.parse(lease.expiresAt) - shownNow())]);
   if (lease.revokedBy) facts.push(['Revoked', 'by ' + lease.revokedBy + ', ' + time(lease.revokedAt) + ': ' + lease.revokedWhy]);
   if (lease.previousRevokedBy) facts.push(['Lease before', 'revoked by ' + lease.previousRevokedBy + ', ' + time(lease.previousRevokedAt) + ': ' + lease.previousRevokedWhy]);
   if (lease.reservedFor) facts.push(['Reserved for', lease.reservedFor]);
-  if (lease.waiters) facts.push(['Waiting', lease.waiters.join('\n')]);
+  if (lease.waiters) facts.push(['Waiting', lease.shownWaiters.join('\n')]);
   if (lease.ttlMillis && !lease.minimumHold) facts.push(['Ttl', lease.ttlMillis / 1000 + ' s']);
   if (lease.token) facts.push(['Fencing token', tokenOfWork(lease)]);
   for (const [name, value] of Object.entries(lease.attributes ?? {})) if (name !== 'leasehold.minimumHold') facts.push([name, value]);
@@ -318,6 +362,7 @@ function showLease() {
     [element('dt', '', foreign(name)), element('dd', '', foreign(value))]));
   $('change').hidden = !last.mayChange || !taken;
   $('read-only').hidden = last.mayChange || !taken;
+  fill($('command'), 'leasehold revoke --provider ' + forShell(last.provider) + " --why 'REASON' -- " + forShell(lease.key));
   fill($('waiters'), JSON.stringify(lease.waiters ?? []), () => (lease.waiters ?? []).map(name => {
     const option = element('option');
     option.value = name;
@@ -343,7 +388,7 @@ function showEffect() {
     : 'Then the key is kept for ' + (successor || 'the successor') + ' for another ' + ttl + '.'
       + (successor && !opened.waiters?.includes(successor) ? ' This holder is not waiting now.' : '');
   const effect = opened.minimumHold ? 'The job has finished, so the key is free at once.' + (handsOver ? ' ' + next : '')
-    : 'The holder learns it with its next heartbeat, and has to stop. The key stays taken until the ttl of ' + ttl + ' has passed. ' + next;
+    : 'The holder learns it with its next heartbeat, and has to stop. The key stays taken until it does, at most for the ttl of ' + ttl + '. ' + next;
   fill($('effect'), effect, () => foreign(effect));
 }
 
@@ -353,9 +398,12 @@ async function change(event) {
   $('go').disabled = true;
   $('refused').hidden = true;
   try {
+    if (!$('why').value.trim() || !$('who').value.trim()) throw new Error('Nothing was changed. Give a reason and your name.');
+    if (!/^[!-~]+$/.test($('token').value.trim())) throw new Error('Nothing was changed, because the token is wrong. The right one has only ASCII characters, and no spaces.');
     const answer = await fetch('revoke', {
       method: 'POST',
-      headers: { 'Content-Type': 'application/json', Authorization: 'Bearer ' + $('token').value },
+      signal: AbortSignal.timeout(MINUTE),
+      headers: { 'Content-Type': 'application/json', Authorization: 'Bearer ' + $('token').value.trim() },
       body: JSON.stringify({
         key: opened.key,
         leaseId: opened.leaseId,
@@ -363,6 +411,8 @@ async function change(event) {
         why: $('why').value.trim(),
         successor: handsOver ? $('successor').value.trim() : ''
       })
+    }).catch(() => {
+      throw new Error('No answer came, so the lease may or may not have been revoked. Its state tells, as soon as the page has new data.');
     });
     const text = await answer.text();
     if (!answer.ok) throw new Error(text);
@@ -371,6 +421,8 @@ async function change(event) {
     $('lease').close();
     $('done').hidden = false;
     fill($('done'), text, () => foreign(text));
+    clearTimeout(doneTimer);
+    doneTimer = setTimeout(() => { $('done').hidden = true; }, MINUTE / 2);
     look();
   } catch (e) {
     $('refused').hidden = false;
@@ -380,9 +432,9 @@ async function change(event) {
   }
 }
 
-$('find').addEventListener('input', () => { wanted.find = $('find').value.trim(); look(); });
+$('find').addEventListener('input', () => want({ find: $('find').value.trim() }));
 $('back').addEventListener('click', () => { find(''); $('find').focus(); });
-$('sort').addEventListener('change', () => { wanted.sort = $('sort').value; look(); });
+$('sort').addEventListener('change', () => want({ sort: $('sort').value }));
 $('all').addEventListener('change', () => { wanted.all = $('all').checked; look(); });
 $('more').addEventListener('click', () => { wanted.rows = Math.min(2000, wanted.rows * 3); look(); });
 $('more-changes').addEventListener('click', () => {
@@ -391,7 +443,7 @@ $('more-changes').addEventListener('click', () => {
 });
 $('states').addEventListener('click', event => {
   const button = event.target.closest('button');
-  if (button) { wanted.state = button.value; look(); }
+  if (button) want({ state: button.value });
 });
 $('close').addEventListener('click', () => $('lease').close());
 $('lease').addEventListener('close', () => { opened = null; });
@@ -399,4 +451,9 @@ $('change').addEventListener('input', showEffect);
 $('change').addEventListener('submit', change);
 document.addEventListener('visibilitychange', look);
 setInterval(showTimes, 1000);
+$('meanings').append(...Object.entries(MEANINGS).flatMap(([state, meaning]) => [element('dt', 'state ' + state, state), element('dd', '', meaning)]));
+const inAddress = new URLSearchParams(location.hash.slice(1));
+IN_ADDRESS.forEach(name => { wanted[name] = inAddress.get(name) ?? ''; });
+$('find').value = wanted.find;
+$('sort').value = wanted.sort;
 look();

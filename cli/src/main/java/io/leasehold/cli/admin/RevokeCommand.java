@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         name = "revoke",
         header = "Take KEY away from its holder.",
         description = """
-                The holder learns it at its next heartbeat. Others can get KEY when the ttl has passed, so two holders \
+                The holder learns it at its next heartbeat. Others get KEY when it releases KEY or the ttl has passed, so two holders \
                 never believe that they hold KEY at the same time. The record of KEY shows your name and the reason, also \
                 during the next lease.
 

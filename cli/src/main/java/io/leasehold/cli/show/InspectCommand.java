@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
                   free      Nobody holds it.
                   reserved  Nobody holds it. For a while, only the successor that was named can get it.
                   held      Somebody holds it.
-                  revoked   An operator took it away from its holder.
-                  overdue   The holder should have extended its lease by now.
+                  revoked   An operator took it away, and its holder may still work.
+                  overdue   The holder is silent or has ended. The next caller gets it.
                 This command uses the clock of this host. A client that waits for KEY decides by its own clock when an \
                 overdue lease ends.
 

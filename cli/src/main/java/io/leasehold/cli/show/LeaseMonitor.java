@@ -6,12 +6,10 @@ import io.leasehold.Durations;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
-import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -47,6 +45,9 @@ public final class LeaseMonitor {
     private final Map<String, Seen> seen = new HashMap<>();
 
     private final Map<String, InvalidLeaseRecordException> unreadable = new HashMap<>();
+
+    /** When to read a key once more, just before its lease reaches its limit. */
+    private final Map<String, Instant> lastLooks = new HashMap<>();
 
     /** The keys that the poll under way has shown. */
     private final Set<String> shown = new HashSet<>();
@@ -106,6 +107,7 @@ public final class LeaseMonitor {
      * @param beforeNanos the poll before that one: the heartbeat was sent later
      * @param isLost whether the loss of this lease has been reported
      * @param readNanos the last poll that showed it
+     * @param isHolderGone whether the process that it names had ended by then
      */
     public record Seen(
             LeaseRecord record,
@@ -114,7 +116,14 @@ public final class LeaseMonitor {
             long beforeNanos,
             boolean isLost,
             Instant readAt,
-            long readNanos) {}
+            long readNanos,
+            boolean isHolderGone) {
+
+        /** As it was read. A lease does not become overdue while the store is away, or while other keys are read. */
+        public RecordView view() {
+            return new RecordView(record, readAt, "", isHolderGone);
+        }
+    }
 
     /**
      * All that was known after the last page.
@@ -132,9 +141,9 @@ public final class LeaseMonitor {
             Optional<Instant> lastPoll,
             boolean hasAllKeys) {
 
-        /** A lease does not become overdue while other keys are read. */
-        public RecordView view(Seen key, Instant now) {
-            return new RecordView(key.record(), now.minus(Duration.between(key.readAt(), lastPoll.orElse(now))));
+        /** How many leases have ended without a sign of how. */
+        public long unclearEnds() {
+            return others.stream().filter(change -> change.kind() == Kind.ENDED).count();
         }
     }
 
@@ -160,9 +169,14 @@ public final class LeaseMonitor {
         for (LeaseRecord record : records) {
             Seen before = seen.get(record.key());
             if (before == null && hasSeenAll) {
-                before = new Seen(LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false, now, lastPollNanos);
+                before = new Seen(
+                        LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false, now, lastPollNanos, false);
             }
             seen.put(record.key(), before == null ? found(record, now, nanos) : compare(before, record, now, nanos));
+            lastLooks.compute(
+                    record.key(),
+                    (key, old) ->
+                            LeaseEnd.lastLookAt(record).filter(now::isBefore).orElse(null));
             unreadable.remove(record.key());
             shown.add(record.key());
         }
@@ -213,20 +227,37 @@ public final class LeaseMonitor {
                 .toList();
     }
 
+    /** Held keys that are about to reach their limit. Each is returned once. Only a read now tells a job that was stopped from one that ended in time. */
+    public synchronized List<String> takeKeysAtLimit(Instant now) {
+        List<String> due = lastLooks.entrySet().stream()
+                .filter(look -> !now.isBefore(look.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+        due.forEach(lastLooks::remove);
+        return due;
+    }
+
     /** What was lost before the first poll is not reported. */
     private static Seen found(LeaseRecord record, Instant now, long nanos) {
         Duration left = Duration.between(now, record.expiresAt());
-        boolean isLost = !new RecordView(record, now).stateInJson().equals("held");
+        RecordView view = new RecordView(record, now);
+        boolean isLost = view.isOver() || !view.stateInJson().equals("held");
         long beforeNanos = isLost ? nanos : nanos - record.lasts().minus(left).toNanos();
-        return new Seen(record, now, nanos, beforeNanos, isLost, now, nanos);
+        return new Seen(record, now, nanos, beforeNanos, isLost, now, nanos, view.isHolderGone());
     }
 
     private Seen compare(Seen before, LeaseRecord record, Instant now, long nanos) {
         LeaseRecord old = before.record();
         boolean isLost = before.isLost();
         boolean isSameLease = record.leaseId().equals(old.leaseId()) && record.generation() == old.generation();
+        LeaseEnd end = new LeaseEnd(before, record, now, nanos);
         if (old.namesLease() && !isLost) {
-            isLost = reportEnd(before, record, now, nanos);
+            Optional<LeaseEnd.Verdict> verdict = end.verdict();
+            verdict.ifPresent(found -> report(now, found.kind(), old, found.detail()));
+            isLost = verdict.isPresent();
+        } else if (old.namesLease() && !record.revoked().equals(old.revoked())) {
+            end.revocation()
+                    .ifPresent(found -> list(now, found.kind(), old, found.detail())); // its loss has been counted
         }
         if (LeaseRules.isMinimumHold(record) && !isSameLease) {
             report(
@@ -254,104 +285,27 @@ public final class LeaseMonitor {
                 isSilent ? before.beforeNanos() : before.readNanos(),
                 isSameLease && isLost,
                 now,
-                nanos);
+                nanos,
+                new RecordView(record, now).isHolderGone());
     }
 
     private static String token(LeaseRecord record) {
         return record.token().map(FencingToken::toString).orElse("-");
     }
 
-    /** Whether the holder has lost its lease, as far as the records show. */
-    private boolean reportEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
-        LeaseRecord old = before.record();
-        Optional<LeaseId> lease = old.leaseId();
-        Optional<LeaseRecord.Revocation> revoked =
-                record.revoked().filter(act -> Optional.of(act.leaseId()).equals(lease));
-        long silent = nanos - before.beatNanos();
-        if (revoked.isPresent()) {
-            String successor =
-                    record.reservedFor().map(to -> "; handed over to " + to).orElse("");
-            report(
-                    now,
-                    LeaseRules.isMinimumHold(old) ? Kind.RELEASED : Kind.REVOKED,
-                    old,
-                    "by " + revoked.get().who() + ": " + revoked.get().why() + successor);
-        } else if (LeaseRules.isMinimumHold(old)
-                || (LeaseRules.isMinimumHold(record) && record.holder().equals(old.holder()))) {
-            return false; // nobody works under a minimum hold, so its end is no loss
-        } else if (record.leaseId().equals(lease)) {
-            boolean isFenced = record.term() > record.grantedTerm();
-            boolean isExpired = record.beat() == old.beat()
-                    && record.expiresAt().equals(old.expiresAt())
-                    && silent >= record.lasts().toNanos();
-            if (isFenced) {
-                report(
-                        now,
-                        Kind.FENCED,
-                        old,
-                        "term " + record.term() + " was published, and its term is " + old.term());
-            } else if (isExpired) {
-                report(now, Kind.EXPIRED, old, noHeartbeatFor(silent));
-            }
-            return isFenced || isExpired;
-        } else if (hasEndedAtLimit(before, now)) {
-            report(
-                    now,
-                    Kind.EXPIRED,
-                    old,
-                    "it has ended at about its limit of " + old.attributes().get(LIMIT) + " (--at-most-for)");
-        } else if (record.generation() == old.generation()
-                || record.lastReleased().equals(lease)) {
-            String successor =
-                    record.reservedFor().map(to -> "handed over to " + to).orElse("");
-            report(now, Kind.RELEASED, old, successor);
-        } else {
-            reportTakenOver(before, record, now, nanos);
-        }
-        return true;
-    }
-
-    /**
-     * Somebody else was granted the key, and the record does not say how the lease before ended. Nobody can take a lease before it was silent for its
-     * ttl, and a holder sends five heartbeats in that time.
-     */
-    private void reportTakenOver(Seen before, LeaseRecord record, Instant now, long nanos) {
-        LeaseRecord old = before.record();
-        long ttl = old.lasts().toNanos();
-        long silentAtLeast = before.readNanos() - before.beatNanos();
-        if (nanos - before.beforeNanos() < ttl) {
-            report(now, Kind.RELEASED, old, "");
-        } else if (silentAtLeast >= ttl / 2) {
-            String next = record.holder().map(HolderId::text).orElse("somebody");
-            report(now, Kind.EXPIRED, old, noHeartbeatFor(silentAtLeast) + "; taken over by " + next);
-        } else {
-            report(now, Kind.ENDED, old, "released or expired, between two looks");
-        }
-    }
-
-    /** Whether the lease was still seen just before its limit, and is gone after it. */
-    private static boolean hasEndedAtLimit(Seen before, Instant now) {
-        return Optional.ofNullable(before.record().attributes().get(LIMIT))
-                .filter(text -> text.matches("[0-9]{1,9}s"))
-                .map(text -> before.record().acquiredAt().plus(Durations.parse(text)))
-                .filter(limit ->
-                        limit.isBefore(now) && before.readAt().plusSeconds(3).isAfter(limit))
-                .isPresent();
-    }
-
-    private static String noHeartbeatFor(long nanos) {
-        return "no heartbeat for " + Durations.text(Duration.ofNanos(nanos).truncatedTo(ChronoUnit.SECONDS));
-    }
-
     private void report(Instant now, Kind kind, LeaseRecord lease, String detail) {
+        list(now, kind, lease, detail);
+        if (kind.isLoss()) {
+            lossesPerMinute.merge(now.getEpochSecond() / 60, 1, Integer::sum);
+        }
+    }
+
+    private void list(Instant now, Kind kind, LeaseRecord lease, String detail) {
         String holder = lease.holder().map(HolderId::text).orElse("-");
         Deque<Change> changes = kind.isLoss() ? losses : others;
         changes.addFirst(new Change(now, kind, lease.key(), holder, detail));
         if (changes.size() > MAX_CHANGES) {
             changes.removeLast();
-        }
-        if (kind.isLoss()) {
-            lossesPerMinute.merge(now.getEpochSecond() / 60, 1, Integer::sum);
         }
     }
 

@@ -42,7 +42,7 @@ final class Listing implements Closeable {
             lines.add(order, Console.toJson(view.fields()));
             return;
         }
-        add(order, List.of(view.state(), view.token(), view.holder(), view.label()));
+        add(order, List.of(view.state(), view.token(), view.holderWithHint(), view.label()));
     }
 
     /** Counts a key in the row of its recipe. Only for text. */

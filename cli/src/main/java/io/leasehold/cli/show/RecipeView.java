@@ -3,7 +3,6 @@ package io.leasehold.cli.show;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeStatus;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,10 +23,11 @@ public record RecipeView(RecipeStatus status, String state, String stateInJson) 
 
     /** Sums up one view of each key of a recipe. */
     public static RecipeView of(Collection<RecordView> keys) {
-        Map<String, Instant> readAt = keys.stream().collect(Collectors.toMap(RecordView::key, RecordView::now));
+        Set<String> over =
+                keys.stream().filter(RecordView::isOver).map(RecordView::key).collect(Collectors.toSet());
         List<LeaseRecord> records = keys.stream().map(RecordView::record).toList();
         return new RecipeView(
-                RecipeStatus.of(records, record -> !record.expiresAt().isAfter(readAt.get(record.key()))),
+                RecipeStatus.of(records, record -> over.contains(record.key())),
                 mostUrgent(keys.stream().map(RecordView::state)),
                 mostUrgent(keys.stream().map(RecordView::stateInJson)));
     }

@@ -23,7 +23,7 @@ final class RecordFacts {
     private RecordFacts(RecordView view) {
         this.view = view;
         this.record = view.record();
-        this.isTaken = record.namesLease() && !view.state().equals("finished");
+        this.isTaken = record.namesLease() && (!view.isOver() || view.state().equals("overdue"));
         this.isMinimumHold = LeaseRules.isMinimumHold(record);
     }
 
@@ -51,9 +51,12 @@ final class RecordFacts {
             add(isTaken ? "Holder" : "Last holder", holder.text());
             add(isTaken ? "Since" : "Last grant", time(record.acquiredAt()));
         });
-        if (isTaken || view.state().equals("reserved")) {
-            Instant end = record.expiresAt();
-            add("Time left", end.isAfter(view.now()) ? between(view.now(), end) : "none since " + time(end));
+        Instant end = record.expiresAt();
+        if (view.state().equals("overdue")) {
+            String why = end.isAfter(view.now()) ? "none, because its process has ended" : "none since " + time(end);
+            add("Time left", why + "; the key can be taken");
+        } else if ((isTaken || view.state().equals("reserved")) && !view.isOver()) {
+            add("Time left", between(view.now(), end));
         }
     }
 
@@ -67,8 +70,9 @@ final class RecordFacts {
             }
         });
         record.reservedFor().ifPresent(holder -> add("Reserved for", holder.text()));
-        for (int i = 0; i < record.queue().size(); i++) {
-            add(i == 0 ? "Waiting" : "", record.queue().get(i).holder().text());
+        List<String> waiters = view.waitersWithHints();
+        for (int i = 0; i < waiters.size(); i++) {
+            add(i == 0 ? "Waiting" : "", waiters.get(i));
         }
     }
 

@@ -4,6 +4,7 @@ import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.local.LocalProcesses;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.spi.LeaseRules;
 import java.time.Instant;
@@ -16,20 +17,25 @@ import java.util.Optional;
  * Shows the record of a key to people and to scripts, at a time by the clock of this host.
  *
  * @param damage why the record cannot be read; empty if it can
+ * @param isHolderGone whether the process that holds the key has surely ended
  */
-public record RecordView(LeaseRecord record, Instant now, String damage) {
+public record RecordView(LeaseRecord record, Instant now, String damage, boolean isHolderGone) {
 
     /** The order in which states need attention. */
     public static final List<String> STATES = List.of(
             "unreadable", "overdue", "revoked", "reserved", "held", "minimum-hold", "finished", "free", "unused");
 
     public RecordView(LeaseRecord record, Instant now) {
-        this(record, now, "");
+        this(record, now, "", !LeaseRules.isMinimumHold(record) && isGone(record.process()));
+    }
+
+    static boolean isGone(Optional<String> process) {
+        return process.filter(LocalProcesses::isGone).isPresent();
     }
 
     public static RecordView of(InvalidLeaseRecordException unreadable) {
         String damage = unreadable.field() + " is " + unreadable.found() + "; needed: " + unreadable.expected();
-        return new RecordView(LeaseRecord.neverUsed(unreadable.key()), Instant.EPOCH, damage);
+        return new RecordView(LeaseRecord.neverUsed(unreadable.key()), Instant.EPOCH, damage, false);
     }
 
     /**
@@ -51,12 +57,37 @@ public record RecordView(LeaseRecord record, Instant now, String damage) {
         return record.expiresAt().isAfter(now) ? "held" : "overdue";
     }
 
-    /** As {@link #stateInJson}, but a job that has finished does not look like one that runs or has died. */
+    /** Whether the record still names a lease, which keeps nobody out any more. */
+    boolean isOver() {
+        return record.namesLease() && (isHolderGone || !record.expiresAt().isAfter(now));
+    }
+
+    /** Whether the next caller would get the key, although the record names a lease. */
+    private boolean canBeTaken() {
+        return isOver() && record.reservedFor().isEmpty();
+    }
+
+    /** As {@link #stateInJson}, but a job that has finished does not look like one that runs or has died, and a revoked lease comes to an end. */
     public String state() {
         String plain = stateInJson();
-        return LeaseRules.isMinimumHold(record)
-                ? (record.expiresAt().isAfter(now) ? "minimum-hold" : "finished")
-                : plain;
+        if (LeaseRules.isMinimumHold(record)) {
+            return isOver() ? "finished" : "minimum-hold";
+        } else if (isOver() && plain.equals("revoked")) {
+            return canBeTaken() ? "free" : "reserved";
+        }
+        return isOver() ? "overdue" : plain;
+    }
+
+    /** For a table, in which {@code overdue} alone does not tell what a caller would find. */
+    String holderWithHint() {
+        return holder() + (state().equals("overdue") && canBeTaken() ? " (can be taken)" : "");
+    }
+
+    /** In the order of the queue. Those whose process has ended are marked. */
+    public List<String> waitersWithHints() {
+        return record.queue().stream()
+                .map(waiter -> waiter.holder().text() + (isGone(waiter.process()) ? " (has ended)" : ""))
+                .toList();
     }
 
     /** The token that the holder's work had. A minimum hold is a grant of its own, which follows the job's. */
@@ -102,6 +133,9 @@ public record RecordView(LeaseRecord record, Instant now, String damage) {
         fields.put("state", stateInJson());
         if (LeaseRules.isMinimumHold(record)) {
             fields.put("minimumHold", true);
+        }
+        if (canBeTaken()) {
+            fields.put("canBeTaken", true);
         }
         if (!damage.isEmpty()) {
             fields.put("why", damage);

@@ -104,11 +104,11 @@ public final class TopCommand extends ProviderCommand {
 
     private static List<String> cells(TopRows.Row row, Instant now) {
         RecordView view = row.view();
-        String lasts = view.stateInJson().equals("held")
+        String lasts = view.stateInJson().equals("held") && !view.isOver()
                 ? seconds(Duration.between(view.now(), view.record().expiresAt()))
                 : "-";
         String since = seconds(Duration.between(row.since(), now));
-        return List.of(view.state(), view.token(), view.holder(), lasts, since, view.key());
+        return List.of(view.state(), view.token(), view.holderWithHint(), lasts, since, view.key());
     }
 
     private static String seconds(Duration duration) {

@@ -71,7 +71,23 @@ record PageRow(
     Map<String, Object> fields() {
         Map<String, Object> fields = recipe.map(RecipeView::fields).orElseGet(views.get(0)::fields);
         fields.put("shownState", state);
+        heldSince().ifPresent(since -> fields.put("heldSince", since));
+        if (recipe.isEmpty()) {
+            fields.put("shownWaiters", views.get(0).waitersWithHints());
+        }
         return fields;
+    }
+
+    /** Of a recipe, that of its oldest lease. */
+    private Optional<Instant> heldSince() {
+        return views.stream()
+                .filter(PageRow::showsHolder)
+                .map(view -> view.record().acquiredAt())
+                .min(Comparator.naturalOrder());
+    }
+
+    private static boolean showsHolder(RecordView view) {
+        return List.of("held", "overdue", "revoked", "minimum-hold").contains(view.state());
     }
 
     private String holder() {
@@ -82,7 +98,7 @@ record PageRow(
     boolean has(String lowerCase) {
         return views.stream()
                 .flatMap(view -> Stream.concat(
-                        Stream.of(view.key(), view.holder()),
+                        Stream.of(view.key(), showsHolder(view) ? view.holder() : ""),
                         view.record().queue().stream()
                                 .map(waiter -> waiter.holder().text())))
                 .anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(lowerCase));
@@ -94,6 +110,9 @@ record PageRow(
             case "key" -> Comparator.comparing(PageRow::key);
             case "holder" -> Comparator.comparing(PageRow::holder);
             case "since" -> newest;
+            case "longest" ->
+                Comparator.comparing((PageRow row) -> !row.state().equals("held"))
+                        .thenComparing(row -> row.heldSince().orElse(Instant.MAX));
             case "left" -> Comparator.comparing(PageRow::until);
             case "waiters" -> Comparator.comparing(row -> -row.waiting());
             default -> Comparator.comparing(row -> RecordView.STATES.indexOf(row.state()));

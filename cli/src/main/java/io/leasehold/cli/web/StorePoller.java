@@ -4,6 +4,7 @@ import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.cli.show.LeaseMonitor;
 import java.time.Duration;
@@ -70,7 +71,7 @@ final class StorePoller {
             client.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
                 saw(records, unreadable);
                 if (reads >= READS_BETWEEN_PAUSES) {
-                    pause(Duration.ZERO);
+                    pause(client, Duration.ZERO);
                     monitor.begin(now());
                     readHeldKeysAgain(client);
                 }
@@ -90,19 +91,34 @@ final class StorePoller {
 
     private void readHeldKeysAgain(LeaseClient client) throws InterruptedException {
         for (String key : monitor.heldKeysReadBefore(clock.nanoTime() - period.toNanos(), HELD_KEYS_PER_PAGE)) {
-            List<LeaseRecord> record = new ArrayList<>();
-            try {
-                client.inspect(key).ifPresentOrElse(record::add, () -> reads++);
-                saw(record, List.of());
-            } catch (InvalidLeaseRecordException e) {
-                saw(List.of(), List.of(e));
-            }
+            read(client, key);
             monitor.begin(now());
         }
     }
 
+    private void read(LeaseClient client, String key) throws InterruptedException {
+        List<LeaseRecord> record = new ArrayList<>();
+        try {
+            client.inspect(key).ifPresentOrElse(record::add, () -> reads++);
+            saw(record, List.of());
+        } catch (InvalidLeaseRecordException e) {
+            saw(List.of(), List.of(e));
+        }
+    }
+
+    private void readKeysAtLimit(LeaseClient client) throws InterruptedException {
+        try {
+            for (String key : monitor.takeKeysAtLimit(now())) {
+                monitor.begin(now());
+                read(client, key);
+            }
+        } catch (LeaseException e) {
+            // the next poll reports a store that is away, and the end of these leases stays unclear
+        }
+    }
+
     /** Waits until more records may be read, and at least for that time. */
-    void pause(Duration minPause) throws InterruptedException {
+    void pause(LeaseClient client, Duration minPause) throws InterruptedException {
         long start = clock.nanoTime();
         Duration watched = Durations.max(minPause, Duration.ofSeconds(reads).dividedBy(readsPerSecond));
         Duration idle = Durations.max(
@@ -110,6 +126,7 @@ final class StorePoller {
                         minPause, Duration.ofSeconds(reads * IDLE_SLOWDOWN).dividedBy(readsPerSecond)),
                 Duration.ofNanos(start - resumedNanos).multipliedBy(IDLE_REST));
         while (true) {
+            readKeysAtLimit(client);
             long now = clock.nanoTime();
             Duration left = (watchedUntilNanos - now > 0 ? watched : idle).minusNanos(now - start);
             if (left.isNegative() || left.isZero()) {

@@ -11,6 +11,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseId;
+import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderSettings;
@@ -222,7 +223,7 @@ public final class UiCommand extends ProviderCommand {
                 }
                 monitor.failed(message(e));
             }
-            poller.pause(hasPolled ? period : FIRST_PERIOD);
+            poller.pause(client, hasPolled ? period : FIRST_PERIOD);
         }
     }
 
@@ -268,6 +269,9 @@ public final class UiCommand extends ProviderCommand {
             return new Answer(400, message(e));
         } catch (LeaseUnavailableException e) {
             return new Answer(503, "nothing was changed: " + message(e));
+        } catch (LeaseOutcomeUnknownException e) {
+            return new Answer(
+                    502, "the store did not answer, so the lease may or may not have been revoked: " + message(e));
         } catch (LeaseException e) {
             return new Answer(502, message(e));
         } catch (InterruptedException e) {
@@ -309,7 +313,7 @@ public final class UiCommand extends ProviderCommand {
     private Map<String, Object> leases(Map<String, String> query, Instant now) {
         Result result = monitor.result();
         List<PageRow> keys = new ArrayList<>();
-        result.keys().forEach(seen -> keys.add(PageRow.of(result.view(seen, now), seen.since())));
+        result.keys().forEach(seen -> keys.add(PageRow.of(seen.view(), seen.since())));
         result.unreadable().forEach(record -> keys.add(PageRow.of(RecordView.of(record), Instant.EPOCH)));
         String find = query.getOrDefault("find", "").toLowerCase(Locale.ROOT);
         boolean sumsUp = query.containsKey("recipes");
@@ -348,6 +352,10 @@ public final class UiCommand extends ProviderCommand {
                         .limit(limit(query, "rows", 100))
                         .map(PageRow::fields)
                         .toList());
+        keys.stream()
+                .filter(row -> row.key().equals(query.get("open")))
+                .forEach(row -> answer.put("opened", row.fields()));
+        answer.put("unclearEnds", result.unclearEnds());
         answer.put("changes", changes.size());
         answer.put("latest", changes.stream().limit(limit(query, "changes", 5)).toList());
         answer.put("lossesPerMinute", result.lossesPerMinute());

@@ -197,6 +197,38 @@ class LeaseMonitorTest {
         assertThat(monitor.result().outages()).containsExactly(outage);
     }
 
+    private LeaseRecord limited() {
+        return grant(1, ANNS, "ann").toBuilder()
+                .attributes(Map.of(LeaseMonitor.LIMIT, "3s"))
+                .build();
+    }
+
+    @Test
+    void aKeyIsReadOnceMoreJustBeforeItsLimit() {
+        look(limited());
+        assertThat(monitor.takeKeysAtLimit(START.plusSeconds(2))).isEmpty();
+        assertThat(monitor.takeKeysAtLimit(START.plusMillis(2_700))).containsExactly("k");
+        assertThat(monitor.takeKeysAtLimit(START.plusMillis(2_800))).isEmpty();
+    }
+
+    @Test
+    void anEndAroundTheLimitIsNotGuessed() {
+        LeaseRecord held = limited();
+        look(held);
+        look(held);
+        look(held.toBuilder().free().lastReleased(ANNS).build());
+        assertThat(told()).singleElement().asString().startsWith("ENDED ann released, or stopped at its limit of 3s");
+        assertThat(monitor.result().unclearEnds()).isOne();
+    }
+
+    @Test
+    void aGrantUnderTheSameNameMayHaveReclaimedTheLease() {
+        assertThat(afterALongLease(record -> grant(2, BOBS, "ann")))
+                .last()
+                .asString()
+                .startsWith("ENDED ann released, or reclaimed");
+    }
+
     @Test
     void anEndAtTheLimitIsALossAndThatOfAMinimumHoldIsNone() {
         LeaseMonitor own = new LeaseMonitor();
@@ -211,7 +243,7 @@ class LeaseMonitorTest {
                         .attributes(Map.of(mark, "5s"))
                         .build())
                 .toList();
-        own.saw(held, List.of(), Instant.ofEpochSecond(4), 0);
+        own.saw(held, List.of(), Instant.ofEpochMilli(4_800), 0);
         own.saw(
                 List.of(held.get(0).toBuilder().free().build(), held.get(1)),
                 List.of(),

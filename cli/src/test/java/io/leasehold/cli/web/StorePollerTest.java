@@ -46,7 +46,7 @@ class StorePollerTest {
     private Duration pollAndPause() throws InterruptedException {
         long start = clock.nanoTime();
         poller.poll(client, "");
-        poller.pause(PERIOD);
+        poller.pause(client, PERIOD);
         return Duration.ofNanos(clock.nanoTime() - start);
     }
 

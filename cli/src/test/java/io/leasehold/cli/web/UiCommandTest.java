@@ -13,10 +13,8 @@ import io.leasehold.cli.Kill;
 import io.leasehold.cli.RunningCommand;
 import io.leasehold.recipe.Permits;
 import io.leasehold.recipe.ReadWriteLeases;
-import io.leasehold.servers.Programs;
 import io.leasehold.servers.RedisLauncher;
 import io.leasehold.servers.RunningServer;
-import java.io.File;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -43,8 +41,6 @@ import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeDriverService;
-import org.openqa.selenium.chrome.ChromeOptions;
 
 /** People use the page in Debian's Chromium. Redis has the leases. */
 @Tag("servers")
@@ -88,26 +84,7 @@ class UiCommandTest {
         assertThat(command.out()).as(command.err()).startsWith("http://localhost:");
         url = command.out().replaceFirst("(?s) .*", "");
 
-        ChromeOptions options = new ChromeOptions();
-        options.setBinary(Programs.ofDebian("chromium", "chromium"));
-        options.addArguments(
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--user-data-dir=" + directory.resolve("browser"));
-        if (System.getProperty("user.name").equals("root")) {
-            options.addArguments("--no-sandbox"); // Chromium has no sandbox for root
-        }
-        browser = new ChromeDriver(
-                new ChromeDriverService.Builder()
-                        .usingDriverExecutable(new File(Programs.ofDebian("chromedriver", "chromium-driver")))
-                        .usingAnyFreePort()
-                        .build(),
-                options);
+        browser = Chromium.start(directory);
     }
 
     private static ConditionFactory patiently() {

@@ -18,15 +18,18 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,10 +60,16 @@ public final class LeaseholdMetrics implements MeterBinder {
 
     private static final String KEY = "lease.key";
 
+    private static final GaugeSources<LeaseClient> CLIENTS = new GaugeSources<>();
+    private static final GaugeSources<LeaderElection> ELECTIONS = new GaugeSources<>();
+
     private final LeaseClient client;
     private final Function<String, String> group;
     private final List<MeterRegistry> registries = new CopyOnWriteArrayList<>();
-    private final List<LeaderElection> elections = new CopyOnWriteArrayList<>();
+
+    /** An election stays in memory as long as it runs. */
+    private final Set<LeaderElection> elections =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     /**
      * Meters with the first 50 keys as they are. Further keys share the meters of their folder, such as {@code order/*}, or of their text before the first
@@ -87,9 +96,14 @@ public final class LeaseholdMetrics implements MeterBinder {
     @Override
     public void bindTo(MeterRegistry registry) {
         registries.add(registry);
-        elections.forEach(election -> gauge(election, registry));
+        List.copyOf(elections).forEach(election -> gauge(election, registry));
         client.listen(new Meters(registry));
-        Gauge.builder("leasehold.calls.queued", client, LeaseClient::queuedCalls)
+        Supplier<List<LeaseClient>> clients = CLIENTS.add(registry, "", client);
+        Gauge.builder(
+                        "leasehold.calls.queued",
+                        () -> clients.get().stream()
+                                .mapToLong(LeaseClient::queuedCalls)
+                                .sum())
                 .description("Calls that wait because the store has as many as it takes")
                 .register(registry);
     }
@@ -107,13 +121,12 @@ public final class LeaseholdMetrics implements MeterBinder {
     }
 
     private void gauge(LeaderElection election, MeterRegistry registry) {
-        Gauge.builder("leasehold.leader", election, candidate -> candidate.isLeader() ? 1 : 0)
+        String tag =
+                group instanceof BoundedKeys ? election.key() : group.apply(election.key()); // gauges do not add up
+        Supplier<List<LeaderElection>> candidates = ELECTIONS.add(registry, tag, election);
+        Gauge.builder("leasehold.leader", () -> candidates.get().stream().anyMatch(LeaderElection::isLeader) ? 1 : 0)
                 .description("1 if this process leads")
-                .tag(
-                        KEY,
-                        group instanceof BoundedKeys
-                                ? election.key()
-                                : group.apply(election.key())) // gauges do not add up
+                .tag(KEY, tag)
                 .register(registry);
     }
 

@@ -18,7 +18,9 @@ import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.TestLeases;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -149,5 +151,29 @@ class LeaseholdMetricsTest {
             await().until(() -> registry.get("leasehold.leader").gauge().value() == 1);
         }
         assertThat(registry.get("leasehold.leader").gauge().value()).isZero();
+    }
+
+    private WeakReference<LeaderElection> elect(LeaseholdMetrics meters) {
+        LeaderElection election =
+                LeaderElection.start(leases.client(), LeaseSpec.of("leader"), lease -> Thread.sleep(Long.MAX_VALUE));
+        meters.add(election);
+        return new WeakReference<>(election);
+    }
+
+    @Test
+    void theLeaderIsOneAgainAfterARestartAndClosedElectionsLeaveTheHeap() {
+        LeaseholdMetrics later = new LeaseholdMetrics(leases.client());
+        later.bindTo(registry);
+        for (LeaseholdMetrics meters : List.of(metrics, metrics, later)) {
+            WeakReference<LeaderElection> election = elect(meters);
+            System.gc();
+            await().until(() -> registry.get("leasehold.leader").gauge().value() == 1);
+            election.get().close();
+            await().until(() -> {
+                System.gc();
+                return election.refersTo(null);
+            });
+            assertThat(registry.get("leasehold.leader").gauge().value()).isZero();
+        }
     }
 }

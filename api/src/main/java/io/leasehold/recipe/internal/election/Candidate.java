@@ -69,6 +69,10 @@ public final class Candidate {
     private boolean hasFailed; // used by the election's thread only
     private volatile @Nullable Leadership leadership;
     private volatile Watch watch = Watch.NONE;
+
+    /** Keeps the election in memory while it runs, for those who refer to it weakly. */
+    public volatile @Nullable LeaderElection handle;
+
     private volatile Observation seen;
 
     public Candidate(LeaseClient client, LeaseSpec spec, WorkGuard guard, Listener listener) {

@@ -49,8 +49,10 @@ final class LeasesEndpoint {
      * @param token of the grant; empty for a recipe
      * @param since by the holder's clock; of a recipe, its oldest lease
      * @param waiting how many wait for it
+     * @param canBeTaken whether the lease is overdue by this host's clock, so that the next caller gets the key; false for a recipe
      */
-    record Held(String key, String holder, boolean here, String token, Instant since, int waiting) {}
+    record Held(
+            String key, String holder, boolean here, String token, Instant since, int waiting, boolean canBeTaken) {}
 
     @ReadOperation
     List<Held> leases() throws InterruptedException {
@@ -100,27 +102,31 @@ final class LeasesEndpoint {
         }
     }
 
-    private static Held held(LeaseRecord record, boolean here) {
+    private Held held(LeaseRecord record, boolean here) {
         return new Held(
                 record.key(),
                 record.holder().map(HolderId::toString).orElse(""),
                 here,
                 record.token().map(FencingToken::toString).orElse(""),
                 record.acquiredAt(),
-                record.queue().size());
+                record.queue().size(),
+                isOverdue(record) && record.reservedFor().isEmpty());
     }
 
     private Held held(List<LeaseRecord> recipe, Set<String> here) {
-        Instant now = Instant.ofEpochMilli(client.clock().wallMillis());
-        RecipeStatus status =
-                RecipeStatus.of(recipe, record -> !record.expiresAt().isAfter(now));
+        RecipeStatus status = RecipeStatus.of(recipe, this::isOverdue);
         return new Held(
                 status.recipe(),
                 status.text(),
                 recipe.stream().anyMatch(record -> RecipeKey.isAtWork(record) && here.contains(record.key())),
                 "",
                 Collections.min(recipe.stream().map(LeaseRecord::acquiredAt).toList()),
-                status.waiting());
+                status.waiting(),
+                false);
+    }
+
+    private boolean isOverdue(LeaseRecord record) {
+        return record.expiresAt().toEpochMilli() <= client.clock().wallMillis();
     }
 
     /**

@@ -12,12 +12,12 @@ public final class MonitorReport {
 
     private MonitorReport() {}
 
-    /** The losses that the monitor reports if it finds a key held a second before that time, and released a second after it. */
+    /** The losses that the monitor reports if it finds a key held just before that time, and released a second after it. */
     public static List<String> lossesIfReleasedAt(LeaseRecord held, Instant time) {
         LeaseMonitor monitor = new LeaseMonitor();
         LeaseRecord renewed = held.toBuilder().expiresAt(time.plus(held.ttl())).build();
         LeaseRecord released = renewed.toBuilder().free().build();
-        monitor.saw(List.of(renewed), List.of(), time.minusSeconds(1), 0);
+        monitor.saw(List.of(renewed), List.of(), time.minusMillis(200), 0);
         monitor.saw(
                 List.of(released),
                 List.of(),

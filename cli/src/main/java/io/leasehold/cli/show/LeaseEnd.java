@@ -1,0 +1,130 @@
+package io.leasehold.cli.show;
+
+import io.leasehold.Durations;
+import io.leasehold.HolderId;
+import io.leasehold.LeaseRecord;
+import io.leasehold.cli.show.LeaseMonitor.Kind;
+import io.leasehold.cli.show.LeaseMonitor.Seen;
+import io.leasehold.spi.LeaseRules;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Tells from two reads of a key how the lease of the first has ended, and claims no more than they show.
+ *
+ * @param record what the second read has found, at {@code now} and {@code nanos}
+ */
+@NullMarked
+record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
+
+    /** A lease that is still there so shortly before its limit counts as stopped by it. */
+    private static final Duration LAST_MOMENT = Duration.ofMillis(400);
+
+    private static final String CRASH = "its process has ended without a release";
+
+    record Verdict(Kind kind, String detail) {}
+
+    /** Empty if the lease has no limit. */
+    static Optional<Instant> lastLookAt(LeaseRecord record) {
+        return limitOf(record).map(limit -> limit.minus(LAST_MOMENT));
+    }
+
+    private static Optional<Instant> limitOf(LeaseRecord record) {
+        return Optional.ofNullable(record.attributes().get(LeaseMonitor.LIMIT))
+                .filter(text -> record.namesLease() && !LeaseRules.isMinimumHold(record) && text.matches("[0-9]{1,9}s"))
+                .map(text -> record.acquiredAt().plus(Durations.parse(text)));
+    }
+
+    private LeaseRecord old() {
+        return before.record();
+    }
+
+    /** Empty if the lease goes on. Nobody works under a minimum hold, so its beginning and its end are no news either. */
+    Optional<Verdict> verdict() {
+        if (revocation().isPresent()) {
+            return revocation();
+        } else if (LeaseRules.isMinimumHold(old())) {
+            return Optional.empty();
+        } else if (record.leaseId().equals(old().leaseId())) {
+            return ofSameLease();
+        }
+        boolean isFollowedByItsHold =
+                LeaseRules.isMinimumHold(record) && record.holder().equals(old().holder());
+        return isFollowedByItsHold ? atLimit() : atLimit().or(() -> Optional.of(ofEndedLease()));
+    }
+
+    Optional<Verdict> revocation() {
+        return record.revoked()
+                .filter(act -> Optional.of(act.leaseId()).equals(old().leaseId()))
+                .map(act -> new Verdict(
+                        LeaseRules.isMinimumHold(old()) ? Kind.RELEASED : Kind.REVOKED,
+                        "by " + act.who() + ": " + act.why()
+                                + record.reservedFor()
+                                        .map(to -> "; handed over to " + to)
+                                        .orElse("")));
+    }
+
+    private Optional<Verdict> ofSameLease() {
+        long silent = nanos - before.beatNanos();
+        if (record.term() > record.grantedTerm()) {
+            return Optional.of(new Verdict(
+                    Kind.FENCED, "term " + record.term() + " was published, and its term is " + old().term()));
+        } else if (before.isHolderGone()) { // known before this read, so no release can have come in between
+            return Optional.of(new Verdict(Kind.EXPIRED, CRASH));
+        }
+        boolean isExpired = record.beat() == old().beat()
+                && record.expiresAt().equals(old().expiresAt())
+                && silent >= record.lasts().toNanos();
+        return isExpired ? Optional.of(new Verdict(Kind.EXPIRED, noHeartbeatFor(silent))) : Optional.empty();
+    }
+
+    /** Empty if the lease was gone before its limit. */
+    private Optional<Verdict> atLimit() {
+        String limit = "its limit of " + old().attributes().get(LeaseMonitor.LIMIT) + " (--at-most-for)";
+        return limitOf(old())
+                .filter(now::isAfter)
+                .map(end -> before.readAt().isBefore(end.minus(LAST_MOMENT))
+                        ? new Verdict(Kind.ENDED, "released, or stopped at " + limit + ", between two looks")
+                        : new Verdict(Kind.EXPIRED, "it has ended at about " + limit));
+    }
+
+    /** A takeover needs a lease that was silent for its ttl, in which a holder sends five heartbeats. Only {@code file:} and the holder's own name need less. */
+    private Verdict ofEndedLease() {
+        if (record.generation() == old().generation() || record.lastReleased().equals(old().leaseId())) {
+            return new Verdict(
+                    Kind.RELEASED,
+                    record.reservedFor().map(to -> "handed over to " + to).orElse(""));
+        }
+        String next = "; taken over by " + record.holder().map(HolderId::text).orElse("somebody");
+        boolean isGone = RecordView.isGone(old().process());
+        if (before.isHolderGone() || (isGone && isTakenByWaiter())) {
+            return new Verdict(Kind.EXPIRED, CRASH + next);
+        }
+        long ttl = old().lasts().toNanos();
+        long silentAtLeast = before.readNanos() - before.beatNanos();
+        if (nanos - before.beforeNanos() >= ttl) {
+            return silentAtLeast >= ttl / 2
+                    ? new Verdict(Kind.EXPIRED, noHeartbeatFor(silentAtLeast) + next)
+                    : new Verdict(Kind.ENDED, "released or expired, between two looks");
+        } else if (isGone) {
+            return new Verdict(Kind.ENDED, "released or crashed, between two looks");
+        }
+        return record.holder().equals(old().holder())
+                ? new Verdict(Kind.ENDED, "released, or reclaimed under the same name, between two looks")
+                : new Verdict(Kind.RELEASED, "");
+    }
+
+    /** A release would itself have granted the key to the waiter, and such a grant keeps {@code lastReleased}. */
+    private boolean isTakenByWaiter() {
+        return record.generation() == old().generation() + 1
+                && record.lastReleased().isEmpty()
+                && record.leaseId().filter(id -> old().placeOf(id).isPresent()).isPresent();
+    }
+
+    private static String noHeartbeatFor(long nanos) {
+        return "no heartbeat for " + Durations.text(Duration.ofNanos(nanos).truncatedTo(ChronoUnit.SECONDS));
+    }
+}
