@@ -53,7 +53,7 @@ class OnCallTest {
     }
 
     private static ConditionFactory patiently() {
-        return await().atMost(Duration.ofSeconds(60)).ignoreExceptionsInstanceOf(WebDriverException.class);
+        return await().atMost(Duration.ofSeconds(30)).ignoreExceptionsInstanceOf(WebDriverException.class);
     }
 
     private RunningCommand run(String command, String... args) {
@@ -66,7 +66,7 @@ class OnCallTest {
     }
 
     private void watch(String store, boolean mayChange) throws IOException {
-        provider = "file://" + directory.resolve("leases");
+        provider = "file:" + directory.resolve("leases");
         if (store.equals("redis")) {
             redis = new RedisLauncher(directory.resolve("redis")).start();
             started.add(redis);
@@ -81,10 +81,15 @@ class OnCallTest {
         see("none", "One appears as soon as somebody locks it");
     }
 
-    private RunningCommand job(String holder, String key) {
-        RunningCommand job = run("exec", "--holder", holder, "--ttl=8s", "--wait=10m", key, "--", "sleep", "600");
-        see("rows", holder);
+    private RunningCommand job(String key) {
+        RunningCommand job = run("exec", "--ttl=8s", "--wait=10m", key, "--", "sleep", "600");
+        see("rows", nameOf(job));
         return job;
+    }
+
+    /** A holder's name has its process id. */
+    private static String nameOf(RunningCommand job) {
+        return "-" + job.pid() + "-";
     }
 
     private String text(String id) {
@@ -108,17 +113,17 @@ class OnCallTest {
     @ValueSource(strings = {"file", "redis"})
     void aKilledHolderIsALossAndTheDialogFollowsTheKey(String store) throws Exception {
         watch(store, true);
-        RunningCommand first = job("ann", "report");
-        job("bob", "report");
+        RunningCommand first = job("report");
+        RunningCommand second = job("report");
         click("#rows button");
-        type("why", "meant for ann");
+        type("why", "meant for the first");
 
         Kill.send("KILL", first.pid());
-        see("facts", "another lease than the one you opened", "bob");
-        assertThat(text("facts")).doesNotContain("ann", "Waiting");
+        see("facts", "another lease than the one you opened", nameOf(second));
+        assertThat(text("facts")).doesNotContain(nameOf(first), "Waiting");
         assertThat(browser.findElement(By.id("why")).getDomProperty("value")).isEmpty();
         click("#close");
-        see("changes", "expired", "ann");
+        see("changes", "expired", nameOf(first));
         assertThat(text("watched")).doesNotContain("No loss");
     }
 
@@ -126,12 +131,12 @@ class OnCallTest {
     @ValueSource(strings = {"file", "redis"})
     void theRevokedKeyOfADeadHolderIsFree(String store) throws Exception {
         watch(store, true);
-        RunningCommand job = job("ann", "report");
+        RunningCommand job = job("report");
         click("#states [value=held]");
         click("#rows button");
         Kill.send("KILL", job.pid());
         see("facts", "overdue", "The next caller gets the key");
-        assertThat(Invocation.of("list", "--provider", provider).out()).contains("overdue", "ann (can be taken)");
+        assertThat(Invocation.of("list", "--provider", provider).out()).contains("overdue", "(can be taken)");
 
         type("who", "eve");
         type("why", "  ");
@@ -150,11 +155,11 @@ class OnCallTest {
     }
 
     @Test
-    void aWaiterThatHasEndedIsMarkedAndTheCommandOfThePageRevokesTheKey() throws Exception {
+    void aWaiterThatHasEndedIsMarkedAndAReadOnlyPageGivesTheCommand() throws Exception {
         watch("file", false);
-        job("ann", "it's $HOME");
-        Kill.send("KILL", job("bob", "it's $HOME").pid());
-        see("rows", "bob (has ended)");
+        job("it's $HOME");
+        Kill.send("KILL", job("it's $HOME").pid());
+        see("rows", "(has ended)");
         click("#rows button");
         assertThat(text("command"))
                 .isEqualTo("leasehold revoke --provider '" + provider + "' --why 'REASON' -- 'it'\\''s $HOME'");

@@ -102,7 +102,7 @@ final class LeasesEndpoint {
         }
     }
 
-    private Held held(LeaseRecord record, boolean here) {
+    Held held(LeaseRecord record, boolean here) {
         return new Held(
                 record.key(),
                 record.holder().map(HolderId::toString).orElse(""),

@@ -7,9 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Fence;
 import io.leasehold.FencingToken;
+import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseId;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderOpener;
 import io.leasehold.StaleTokenException;
@@ -191,6 +193,7 @@ class StarterTest {
                 assertThat(endpoint.leases())
                         .extracting(LeasesEndpoint.Held::key, LeasesEndpoint.Held::holder, LeasesEndpoint.Held::here)
                         .containsExactly(tuple("order/7", "ann", true));
+                assertThat(endpoint.leases()).noneMatch(LeasesEndpoint.Held::canBeTaken);
                 assertThat(context.getBean(HealthIndicator.class).health().getDetails())
                         .containsEntry("held", 1);
                 endpoint.revoke(new String[] {"order", "7"});
@@ -199,6 +202,19 @@ class StarterTest {
                         .hasSize(1);
                 await().until(() -> !lease.isHeld());
             }
+        });
+    }
+
+    @Test
+    void operatorsSeeThatTheKeyOfASilentHolderCanBeTaken() {
+        application.withPropertyValues(uri).run(context -> {
+            LeaseRecord silent = new LeaseRecord.Builder("report")
+                    .generation(1)
+                    .leaseId(LeaseId.random())
+                    .holder(HolderId.of("dead"))
+                    .build();
+            assertThat(context.getBean(LeasesEndpoint.class).held(silent, false).canBeTaken())
+                    .isTrue();
         });
     }
 
