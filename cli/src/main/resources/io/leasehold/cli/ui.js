@@ -8,7 +8,7 @@ const IN_ADDRESS = ['find', 'state', 'sort'];
 
 const MEANINGS = {
   held: 'The holder sends heartbeats.',
-  overdue: 'The holder is silent, or its process has ended. The next caller gets the key.',
+  overdue: 'The holder is silent, or its process has ended. The next caller gets the key, on some stores after watching it for one ttl.',
   revoked: 'An operator has taken the lease away. Its holder may still work, so the key is not free yet.',
   reserved: 'Nobody holds the key. For a while, only the successor that was named can get it.',
   'minimum-hold': 'The job has finished, and keeps the key taken so that it does not run again too soon.',
@@ -362,7 +362,7 @@ function showLease() {
     [element('dt', '', foreign(name)), element('dd', '', foreign(value))]));
   $('change').hidden = !last.mayChange || !taken;
   $('read-only').hidden = last.mayChange || !taken;
-  fill($('command'), 'leasehold revoke --provider ' + forShell(last.provider) + " --why 'REASON' -- " + forShell(lease.key));
+  fill($('command'), 'leasehold revoke --provider ' + forShell(last.isWholeUri ? last.provider : 'THE URI OF THIS PAGE, WITH ITS SETTINGS') + " --why 'REASON' -- " + forShell(lease.key));
   fill($('waiters'), JSON.stringify(lease.waiters ?? []), () => (lease.waiters ?? []).map(name => {
     const option = element('option');
     option.value = name;

@@ -18,6 +18,15 @@ public final class LocalProcesses {
 
     private LocalProcesses() {}
 
+    /** {@return false if it may have ended, also if it is of another container or boot} */
+    public static boolean isRunning(String process) {
+        return !isGone(process)
+                && WITNESS.identity()
+                        .map(own -> own.replaceFirst("(:\\d+){2}$", ":"))
+                        .filter(process::startsWith)
+                        .isPresent();
+    }
+
     /** {@return true only if it has surely ended} */
     public static boolean isGone(String process) {
         return WITNESS.isProvablyGone(process);

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
                   reserved  Nobody holds it. For a while, only the successor that was named can get it.
                   held      Somebody holds it.
                   revoked   An operator took it away, and its holder may still work.
-                  overdue   The holder is silent or has ended. The next caller gets it.
+                  overdue   The holder is silent or has ended. The next caller gets it, on some stores after one ttl.
                 This command uses the clock of this host. A client that waits for KEY decides by its own clock when an \
                 overdue lease ends.
 

@@ -5,6 +5,7 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.cli.show.LeaseMonitor.Kind;
 import io.leasehold.cli.show.LeaseMonitor.Seen;
+import io.leasehold.local.LocalProcesses;
 import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,12 +74,12 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
             return Optional.of(new Verdict(
                     Kind.FENCED, "term " + record.term() + " was published, and its term is " + old().term()));
         } else if (before.isHolderGone()) { // known before this read, so no release can have come in between
-            return Optional.of(new Verdict(Kind.EXPIRED, CRASH));
+            return Optional.of(lapse(CRASH));
         }
         boolean isExpired = record.beat() == old().beat()
                 && record.expiresAt().equals(old().expiresAt())
                 && silent >= record.lasts().toNanos();
-        return isExpired ? Optional.of(new Verdict(Kind.EXPIRED, noHeartbeatFor(silent))) : Optional.empty();
+        return isExpired ? Optional.of(lapse(noHeartbeatFor(silent))) : Optional.empty();
     }
 
     /** Empty if the lease was gone before its limit. */
@@ -99,22 +100,30 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
                     record.reservedFor().map(to -> "handed over to " + to).orElse(""));
         }
         String next = "; taken over by " + record.holder().map(HolderId::text).orElse("somebody");
-        boolean isGone = RecordView.isGone(old().process());
-        if (before.isHolderGone() || (isGone && isTakenByWaiter())) {
-            return new Verdict(Kind.EXPIRED, CRASH + next);
+        if (before.isHolderGone()) {
+            return lapse(CRASH + next);
+        } else if (RecordView.isGone(old().process()) && isTakenByWaiter()) {
+            return lapse("its process has crashed, or has handed over just before its end" + next);
         }
         long ttl = old().lasts().toNanos();
         long silentAtLeast = before.readNanos() - before.beatNanos();
         if (nanos - before.beforeNanos() >= ttl) {
             return silentAtLeast >= ttl / 2
-                    ? new Verdict(Kind.EXPIRED, noHeartbeatFor(silentAtLeast) + next)
+                    ? lapse(noHeartbeatFor(silentAtLeast) + next)
                     : new Verdict(Kind.ENDED, "released or expired, between two looks");
-        } else if (isGone) {
+        } else if (!old().process().map(LocalProcesses::isRunning).orElse(true)) {
             return new Verdict(Kind.ENDED, "released or crashed, between two looks");
         }
         return record.holder().equals(old().holder())
                 ? new Verdict(Kind.ENDED, "released, or reclaimed under the same name, between two looks")
                 : new Verdict(Kind.RELEASED, "");
+    }
+
+    /** A release grants the key to the first waiter, which works only after it has confirmed that. */
+    private Verdict lapse(String detail) {
+        return old().claim().isZero()
+                ? new Verdict(Kind.EXPIRED, detail)
+                : new Verdict(Kind.ENDED, "a waiter was not seen to take its turn: " + detail);
     }
 
     /** A release would itself have granted the key to the waiter, and such a grant keeps {@code lastReleased}. */

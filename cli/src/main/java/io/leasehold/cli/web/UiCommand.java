@@ -132,6 +132,9 @@ public final class UiCommand extends ProviderCommand {
 
     private String providerName = "";
 
+    /** Whether the name is the whole URI. A user and settings are not shown, because they may be secret. */
+    private boolean isWholeUri;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         Arguments.requireAtLeast(Duration.ofMillis(100), "--every", period);
@@ -155,6 +158,7 @@ public final class UiCommand extends ProviderCommand {
             names.addAll(List.of("localhost", address.getHost()));
             names.replaceAll(name -> name.toLowerCase(Locale.ROOT));
             providerName = ProviderSettings.parse(uri).toString();
+            isWholeUri = !uri.matches(".*[?@;].*");
             server.createContext("/", exchange -> handle(exchange, client, poller));
             server.setExecutor(threads);
             server.start();
@@ -335,6 +339,7 @@ public final class UiCommand extends ProviderCommand {
 
         Map<String, Object> answer = new LinkedHashMap<>();
         answer.put("provider", providerName);
+        answer.put("isWholeUri", isWholeUri);
         answer.put("prefix", prefix);
         answer.put("now", now);
         answer.put("periodMillis", period.toMillis());

@@ -197,6 +197,22 @@ class LeaseMonitorTest {
         assertThat(monitor.result().outages()).containsExactly(outage);
     }
 
+    @Test
+    void aProcessOfAnotherContainerMayHaveCrashed() {
+        look(grant(1, ANNS, "ann").toBuilder().process("linux:another:1:1:7:7").build());
+        look(grant(2, BOBS, "bob"));
+        assertThat(told()).contains("ENDED ann released or crashed, between two looks");
+    }
+
+    @Test
+    void aWaiterThatNeverTakesItsTurnLosesNothing() {
+        LeaseRecord turn =
+                grant(1, ANNS, "ann").toBuilder().claim(Duration.ofSeconds(2)).build();
+        look(turn);
+        look(turn);
+        assertThat(told()).singleElement().asString().startsWith("ENDED ann a waiter was not seen to take its turn");
+    }
+
     private LeaseRecord limited() {
         return grant(1, ANNS, "ann").toBuilder()
                 .attributes(Map.of(LeaseMonitor.LIMIT, "3s"))
