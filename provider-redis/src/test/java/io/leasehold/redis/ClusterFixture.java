@@ -20,6 +20,7 @@ final class ClusterFixture implements LeaseProviderFixture {
     private final ClusterServers servers;
     private List<RedisServer> changed = List.of();
     private boolean weakened;
+    private boolean hasFailedOver;
 
     ClusterFixture(ClusterServers servers) {
         this.servers = servers;
@@ -66,6 +67,7 @@ final class ClusterFixture implements LeaseProviderFixture {
 
     @Override
     public void failOver() {
+        hasFailedOver = true;
         servers.masters().forEach(servers::failOver);
     }
 
@@ -108,6 +110,7 @@ final class ClusterFixture implements LeaseProviderFixture {
     /** To the replicas, which are promoted. */
     @Override
     public void putBackOlderData() {
+        hasFailedOver = true;
         changed.forEach(servers::promoteOlder);
     }
 
@@ -146,5 +149,8 @@ final class ClusterFixture implements LeaseProviderFixture {
             servers.servers().forEach(RedisServer::startLog);
         }
         servers.awaitSettled();
+        if (hasFailedOver) {
+            GraceNotes.clear(servers.uri(), servers.masters());
+        }
     }
 }

@@ -20,6 +20,7 @@ final class SentinelFixture implements LeaseProviderFixture {
     private final SentinelServers servers;
     private Optional<RedisServer> changed = Optional.empty();
     private boolean weakened;
+    private boolean hasFailedOver;
 
     SentinelFixture(SentinelServers servers) {
         this.servers = servers;
@@ -66,6 +67,7 @@ final class SentinelFixture implements LeaseProviderFixture {
 
     @Override
     public void failOver() {
+        hasFailedOver = true;
         servers.failOver();
     }
 
@@ -108,6 +110,7 @@ final class SentinelFixture implements LeaseProviderFixture {
     /** To a replica, which is promoted. */
     @Override
     public void putBackOlderData() {
+        hasFailedOver = true;
         servers.promoteOlder(changed.orElseThrow());
     }
 
@@ -146,5 +149,8 @@ final class SentinelFixture implements LeaseProviderFixture {
             servers.servers().forEach(RedisServer::startLog);
         }
         servers.awaitReplication();
+        if (hasFailedOver) {
+            GraceNotes.clear(servers.uri(), List.of(servers.master()));
+        }
     }
 }

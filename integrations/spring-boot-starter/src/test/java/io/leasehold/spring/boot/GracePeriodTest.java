@@ -69,8 +69,12 @@ class GracePeriodTest {
         private ObjectProvider<Jobs> bean;
 
         @Scheduled(fixedRateString = "PT1H")
-        public void callsOthers() throws InterruptedException {
+        public void callsWithFuture() {
             var unused = bean.getObject().withFuture();
+        }
+
+        @Scheduled(fixedRateString = "PT1H")
+        public void callsInTurn() throws InterruptedException {
             bean.getObject().inTurn();
         }
 
@@ -122,7 +126,8 @@ class GracePeriodTest {
 
     private static Stream<Callable<Object>> callsInCode(ApplicationContext instance) {
         LeaseClient client = instance.getBean(LeaseClient.class);
-        LockConfiguration lock = new LockConfiguration(Instant.now(), "shedlock", Duration.ofHours(1), Duration.ZERO);
+        LockConfiguration lock =
+                new LockConfiguration(Instant.now(), "shedlock", Duration.ofHours(1), Duration.ofMinutes(1));
         return Stream.of(
                 Executors.callable(
                         () -> new LeaseholdLockProvider(client).lock(lock).ifPresent(held -> {
@@ -162,7 +167,7 @@ class GracePeriodTest {
                             QuartzAutoConfiguration.class,
                             TaskSchedulingAutoConfiguration.class))
                     .withUserConfiguration(Jobs.class)
-                    .withPropertyValues("leasehold.uri=" + redis.uri(), "spring.task.scheduling.pool.size=4");
+                    .withPropertyValues("leasehold.uri=" + redis.uri(), "spring.task.scheduling.pool.size=5");
             admin.replicaof("127.0.0.1", ServerProcess.freePort());
             admin.replicaofNoOne();
 
