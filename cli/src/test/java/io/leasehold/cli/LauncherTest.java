@@ -318,7 +318,7 @@ class LauncherTest {
     void asPid1ItReapsOrphansForwardsSignalsAndKeepsTheExitCode() throws Exception {
         assertThat(inContainer("""
                         mkdir full; mount -t tmpfs -o nr_inodes=2 none full # room for a directory, but not for the fifo
-                        TMPDIR=full exec leasehold exec --at-most-for 1m k -- bash -c '
+                        TMPDIR=full exec leasehold exec --provider "file:$PWD/leases" --at-most-for 1m k -- bash -c '
                           orphan=$(sleep 0.1 & echo $!)
                           while [ -e "/proc/$orphan" ]; do sleep 0.05; done
                           trap "exit 7" TERM

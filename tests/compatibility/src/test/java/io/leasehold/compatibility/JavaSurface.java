@@ -33,7 +33,8 @@ final class JavaSurface {
     private static final String GENERATED = "leasehold-raft-protocol";
 
     /** Finds the types that are public only for our own code, exported or not. The root POM has the same rule for japicmp and Javadoc. */
-    private static final Pattern INTERNAL = Pattern.compile("io\\.leasehold\\.(cli|(\\w+\\.)*internal)\\.");
+    private static final Pattern INTERNAL =
+            Pattern.compile("io\\.leasehold\\.(cli|(\\w+\\.)*internal)\\.|\\.hc\\.leasehold\\.");
 
     private static final Set<String> OF_EVERY_OBJECT = Set.of("equals", "hashCode", "toString");
 

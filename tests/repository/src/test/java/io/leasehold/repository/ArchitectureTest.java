@@ -95,10 +95,12 @@ class ArchitectureTest {
         ARROWS.put(RAFT, List.of(INTERNAL, ROOT, SPI, RECORD_STORE, RAFT_PROTOCOL));
         ARROWS.put(RAFT_MEMBER, List.of(ROOT, SPI, RECORD_STORE, RAFT, RAFT_PROTOCOL));
         ARROWS.put(SPRING, List.of(INTERNAL, ROOT, SPI, RECIPE, FENCING, MONGODB));
-        ARROWS.put(TCK, List.of(ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE, MANIFEST));
+        ARROWS.put(
+                TCK, List.of(INTERNAL, ROOT, SPI, CLIENT, RECIPE, FENCING, TESTING, HISTORY, RECORD_STORE, MANIFEST));
         ARROWS.put(
                 CLI,
                 List.of(
+                        INTERNAL,
                         ROOT,
                         MOVE,
                         SPI,
