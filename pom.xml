@@ -1086,6 +1086,7 @@
                   <exclude>io.leasehold.client</exclude>
                   <!-- With their subpackages. -->
                   <exclude>*.internal</exclude>
+                  <exclude>org.apache.hc.leasehold</exclude>
                   <exclude>@io.leasehold.internal.Internal</exclude>
                 </excludes>
                 <!-- What is not published, and generated code. -->
