@@ -49,6 +49,7 @@ final class KeepAlive {
 
     private final ProviderConnection provider;
     private final ClientThreads threads;
+    private final HeartbeatThrottle throttle;
     private final ValidityClock clock;
     private final RandomGenerator random;
     private final LeakDetector leaks;
@@ -69,6 +70,7 @@ final class KeepAlive {
             int shareFrom) {
         this.provider = provider;
         this.threads = threads;
+        this.throttle = new HeartbeatThrottle(threads);
         this.clock = clock;
         this.random = random;
         this.leaks = leaks;
@@ -144,9 +146,21 @@ final class KeepAlive {
             lease.schedule(
                     Alarm.HEARTBEAT,
                     threads.scheduler,
-                    () -> threads.heartbeat(() -> heartbeat(lease, ticket)),
+                    () -> throttle.send(() -> heartbeat(lease, ticket), patienceOf(lease)),
                     untilAfter(delay, from));
         }
+    }
+
+    /**
+     * How long a heartbeat may wait for a thread: until half a period after it was due, or a quarter of what its lease has left then if that is less. One that
+     * follows a miss or a slow answer is later than that, and does not wait.
+     */
+    private static Duration patienceOf(HeldLease lease) {
+        Duration period = lease.timing.period();
+        Duration leftWhenDue =
+                Duration.ofNanos(lease.timing.windowNanos(lease.guard.ttl())).minus(period);
+        Duration longest = Durations.min(period.dividedBy(2), leftWhenDue.dividedBy(4));
+        return Durations.min(longest, longest.plus(lease.remaining()).minus(leftWhenDue));
     }
 
     /** What is left of a delay that began earlier. */
@@ -451,8 +465,9 @@ final class KeepAlive {
             if (remove(lease)) {
                 KeepAlive.this.watchExpiry(lease);
                 long ticket = lease.tries.nextTicket();
-                threads.heartbeat(
-                        () -> Optional.ofNullable(begin(lease, ticket)).ifPresent(own -> send(lease, own)));
+                throttle.send(
+                        () -> Optional.ofNullable(begin(lease, ticket)).ifPresent(own -> send(lease, own)),
+                        patienceOf(lease));
             }
         }
 

@@ -30,6 +30,8 @@ import java.util.random.RandomGenerator;
  *       turns, and asks again if they are short ({@link #untilPlace}).
  *   <li>If the store sends no notifications, each waiter polls after about half of the time that it expects to wait,
  *       and at least twice per claim ({@link #beforeTurn}).
+ *   <li>If such a store allows more than a poll in 10 ms, and the turns are shorter than that, each waiter polls when it
+ *       expects to be the first. Only the first polls more often than every 10 ms ({@link #amongShortTurns}).
  * </ol>
  *
  * <p>Each pause gets up to a tenth of jitter, and ends at the latest when the holder's lease should expire.
@@ -46,6 +48,8 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
     private static final int POLLS_PER_CLAIM = 2;
 
     private static final Duration SHORTEST_POLL = Duration.ofMillis(10);
+
+    private static final Duration SHORTEST_POLL_OF_FIRST = Duration.ofMillis(1);
 
     /** If turns take longer, it costs little to be notified of each write. */
     private static final Duration SLOW_TURN = Duration.ofMillis(80);
@@ -68,7 +72,12 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
     /** Behind more waiters, a gap would make their turns so late that each needs a confirming write. */
     private static final int LONGEST_QUEUE_FOR_GAP = 4;
 
-    static WaitPlan after(HeldByOther held, PendingAcquire caller, ProviderTraits traits, RandomGenerator random) {
+    static WaitPlan after(
+            HeldByOther held,
+            PendingAcquire caller,
+            RecentTurns recent,
+            ProviderTraits traits,
+            RandomGenerator random) {
         LeaseRecord record = held.record();
         OptionalInt place = caller.inFront(record);
         int inFront = place.orElse(record.queue().size());
@@ -76,7 +85,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
         Duration ofTtl = record.ttl().dividedBy(Math.max(1, Math.min(POLLS_PER_TTL, traits.requestsPerTtlWaiting())));
         WaitPlan plan;
         if (!traits.capabilities().contains(Capability.PUSH_WATCH)) {
-            Duration poll = beforeTurn(caller.turns, inFront, traits.pollInterval());
+            Duration poll = beforeTurn(caller.turns, inFront, Durations.max(SHORTEST_POLL, traits.pollInterval()));
             plan = new WaitPlan(Durations.min(poll, Durations.min(ofClaim, ofTtl)), List.of(), false);
         } else if (place.isEmpty()) {
             plan = withoutPlace(record, caller.turns, ofTtl);
@@ -90,9 +99,32 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
                 && !record.claim().isZero();
         Duration planned = isTooHasty ? untilPlace(caller, inFront, plan.untilNextPoll) : plan.untilNextPoll;
         Duration jittered = Duration.ofNanos((long) (planned.toNanos() * (1 + random.nextDouble() / 10)));
-        Duration poll = Durations.max(
+        Duration usual = Durations.max(
                 SHORTEST_POLL, Durations.min(jittered, held.retryAfter().plusMillis(1)));
+        Duration poll = place.isPresent() && mayHurry(traits)
+                ? recent.shorterThan(SHORTEST_POLL, record)
+                        .map(turn -> amongShortTurns(turn, caller.turns, inFront, traits, usual))
+                        .orElse(usual)
+                : usual;
         return new WaitPlan(poll, plan.followedKeys, plan.isNotified);
+    }
+
+    /** Whether waiters poll, and reads are so cheap that the first one may do so more often than usual. */
+    static boolean mayHurry(ProviderTraits traits) {
+        return !traits.capabilities().contains(Capability.PUSH_WATCH)
+                && traits.pollInterval().compareTo(SHORTEST_POLL) < 0;
+    }
+
+    /**
+     * Half of the time until the waiter is the first, or of the time that the present grant has lasted. The pause grows only step by step behind an old
+     * grant, because that may be the turn of a waiter that has overslept, and all who slept long for it would oversleep too.
+     */
+    private static Duration amongShortTurns(
+            Duration turn, TurnStatistics turns, int inFront, ProviderTraits traits, Duration usual) {
+        boolean isNext = inFront == 0 && turns.ageOfGrant().compareTo(SHORTEST_POLL) < 0;
+        Duration shortest = isNext ? Durations.max(SHORTEST_POLL_OF_FIRST, traits.pollInterval()) : SHORTEST_POLL;
+        Duration expected = Durations.max(turn.multipliedBy(Math.max(1, inFront)), turns.ageOfGrant());
+        return Durations.min(usual, Durations.max(shortest, expected.dividedBy(2)));
     }
 
     /**

@@ -68,6 +68,7 @@ final class WaitQueue implements Piggyback.Callers {
     private final Releaser releaser;
     private final String key;
     private final Piggyback piggyback;
+    private final RecentTurns recentTurns;
     private final Consumer<WaitQueue> onEnd;
 
     @GuardedBy("this")
@@ -123,6 +124,7 @@ final class WaitQueue implements Piggyback.Callers {
             Releaser releaser,
             String key,
             Piggyback piggyback,
+            RecentTurns recentTurns,
             Consumer<WaitQueue> onEnd) {
 
         this.provider = provider;
@@ -134,6 +136,7 @@ final class WaitQueue implements Piggyback.Callers {
         this.releaser = releaser;
         this.key = key;
         this.piggyback = piggyback;
+        this.recentTurns = recentTurns;
         this.onEnd = onEnd;
     }
 
@@ -324,6 +327,9 @@ final class WaitQueue implements Piggyback.Callers {
     }
 
     private void grant(PendingAcquire first, HeldLease lease) {
+        if (WaitPlan.mayHurry(provider.traits())) {
+            recentTurns.grantedAfterWait(lease);
+        }
         Duration gap = WaitPlan.gapBefore(first, lease);
         Runnable handOut = () -> {
             if (!first.result.complete(lease)) {
@@ -367,7 +373,7 @@ final class WaitQueue implements Piggyback.Callers {
             first.result.completeExceptionally(first.refusal());
             return Rest.NONE;
         }
-        WaitPlan plan = WaitPlan.after(held, first, provider.traits(), random);
+        WaitPlan plan = WaitPlan.after(held, first, recentTurns, provider.traits(), random);
         isNotified = plan.isNotified();
         follow(plan.followedKeys());
         Duration poll = plan.untilNextPoll();

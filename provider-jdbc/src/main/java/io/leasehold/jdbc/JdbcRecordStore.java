@@ -10,12 +10,14 @@ import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.BatchedReads;
 import io.leasehold.recordstore.spi.BlockingStore;
 import io.leasehold.recordstore.spi.GraceSetting;
 import io.leasehold.recordstore.spi.KeyNames;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.RequestRunner;
 import io.leasehold.recordstore.spi.ServerLife;
+import io.leasehold.spi.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,8 +34,8 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     /** Without notifications, each waiter reads the record at least eight times per ttl. */
     private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
 
-    /** Reading a row by its primary key costs the server little. */
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+    /** Reading a row by its primary key costs the server little. Only the first waiter polls so often, and only while turns are short. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
     private final Connector connector;
     private final KeptConnection kept;
@@ -95,6 +97,21 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     @Override
     protected Optional<Stored> read(SqlConnection connection, String key, Duration timeout) throws SQLException {
         return connection.run(timeout, () -> reader.read(connection, key));
+    }
+
+    @Override
+    public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers)
+            throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, LeaseClock.system());
+        BatchedReads.readAll(
+                keys,
+                BatchedReads.KEYS_PER_REQUEST,
+                answers,
+                some -> requests()
+                        .send(
+                                deadline.left(),
+                                this::isTurnedAway,
+                                (connection, left) -> connection.run(left, () -> reader.readAll(connection, some))));
     }
 
     @Override

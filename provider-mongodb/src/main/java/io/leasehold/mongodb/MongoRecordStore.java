@@ -4,7 +4,6 @@ import com.mongodb.MongoException;
 import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
-import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
@@ -14,6 +13,7 @@ import io.leasehold.UnsafeBackendException;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.spi.BatchedReads;
 import io.leasehold.recordstore.spi.BlockingStore;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.RequestRunner;
@@ -136,27 +136,14 @@ final class MongoRecordStore extends BlockingStore<Commands> {
     public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers)
             throws InterruptedException {
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
-        for (int from = 0; from < keys.size(); from += PAGE) {
-            List<String> page = keys.subList(from, Math.min(keys.size(), from + PAGE));
-            try {
-                answer(page, find(having(new Document("$in", page)), deadline.required("the read")), answers);
-            } catch (RuntimeException e) {
-                page.forEach(key -> answers.failed(key, e));
+        BatchedReads.readAll(keys, PAGE, answers, page -> {
+            Map<String, Supplier<Stored>> found = new HashMap<>();
+            for (Document document : find(having(new Document("$in", page)), deadline.required("the read"))) {
+                String key = document.getString(LeaseDocument.KEY);
+                found.put(key, () -> LeaseDocument.read(key, document));
             }
-        }
-    }
-
-    private static void answer(List<String> keys, List<Document> found, Answers<Optional<Stored>> answers) {
-        Map<String, Document> byKey = new HashMap<>();
-        found.forEach(document -> byKey.put(document.getString(LeaseDocument.KEY), document));
-        for (String key : keys) {
-            try {
-                answers.answered(
-                        key, Optional.ofNullable(byKey.get(key)).map(document -> LeaseDocument.read(key, document)));
-            } catch (LeaseException e) {
-                answers.failed(key, e);
-            }
-        }
+            return found;
+        });
     }
 
     @Override

@@ -101,7 +101,7 @@ final class Failure extends Exception {
         if (reason instanceof LeaseException known) { // such as a damaged record
             return known;
         }
-        if (word().equals("WRONGTYPE")) {
+        if (isAboutType()) {
             return new InvalidLeaseRecordException(key, "record", "a value of another type", A_STRING);
         }
         if (hasMessage(NO_SCRIPTS)) { // without the answer, which repeats the script
@@ -189,6 +189,11 @@ final class Failure extends Exception {
     /** Whether a script was refused because its keys are not on one shard. */
     boolean isAboutShards() {
         return hasMessage(SHARDS);
+    }
+
+    /** Whether a key has a value that is no string. */
+    boolean isAboutType() {
+        return word().equals("WRONGTYPE");
     }
 
     /** Whether the server's ACL has refused a command or a key, also within a script. */

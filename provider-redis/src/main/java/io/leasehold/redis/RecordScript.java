@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * written or deleted   request, reachable
  * idle key granted     request, generation, now, reachable
- * refused, or read     request, found, this, now, cleanup, reachable
+ * refused, or read     request, found, this, now, cleanup, the values of the further keys, reachable
  * </pre>
  */
 final class RecordScript {
@@ -149,9 +149,14 @@ final class RecordScript {
             end
             """;
 
-    /** Nothing was changed. Answers what the key has, so that the client can decide again without a read. */
+    /** Nothing was changed. Answers what the key has, so that the client can decide again without a read. A read may name further keys. */
     private static final String REFUSE = """
-            return {request, found, this, now, cleanup, reachable}
+            local reply = {request, found, this, now, cleanup}
+            if expected == '?' then
+              for i = 2, #KEYS do reply[#reply + 1] = redis.call('GET', KEYS[i]) end
+            end
+            reply[#reply + 1] = reachable
+            return reply
             """;
 
     /** The whole script. {@link Permissions} looks up its lines by the number in a server's error. */
@@ -179,6 +184,11 @@ final class RecordScript {
     /** Reads a key. The call expects a version that never matches, so the script refuses it and answers what the key has. */
     static Call read(String name) {
         return withoutRecord(name, NO_VERSION);
+    }
+
+    /** Reads several keys, which one server must have. */
+    static Call read(List<String> names) {
+        return new Call(names, read(names.get(0)).arguments(), /* byDigest= */ true, /* isHeartbeat= */ false);
     }
 
     /** Deletes a key if it has the expected version. */
@@ -250,7 +260,7 @@ final class RecordScript {
     /**
      * One run of the script.
      *
-     * @param names in Redis: of the record, and perhaps of one more that the script compares
+     * @param names in Redis: of the record, and perhaps of one more that the script compares, or of more that it reads
      * @param arguments texts and bytes, without the id of the request
      * @param byDigest whether to name the script by its digest. A server knows that if it has run the script before
      * @param isHeartbeat whether it may go into a connection that leads nowhere without harm
@@ -281,6 +291,7 @@ final class RecordScript {
      * @param generation that the script has counted for an idle key; else 0
      * @param found the value of the key; null if there is none
      * @param cleanup the value of the second key, if the script has read it; else null
+     * @param values of all keys of a read, with null for a key that has none
      * @param server which server this is; empty if it does not tell
      * @param micros its clock
      * @param replicas that it can reach; zero after a write that is no grant
@@ -292,6 +303,7 @@ final class RecordScript {
             long generation,
             byte @Nullable [] found,
             byte @Nullable [] cleanup,
+            List<byte @Nullable []> values,
             String server,
             long micros,
             int replicas,
@@ -309,11 +321,11 @@ final class RecordScript {
 
         /** Returns this answer with the count of the WAIT that has followed the write. */
         Answer confirmedBy(int arrived) {
-            return new Answer(isWritten, generation, found, cleanup, server, micros, replicas, arrived);
+            return new Answer(isWritten, generation, found, cleanup, values, server, micros, replicas, arrived);
         }
 
         private static Answer written(long generation, long micros, int replicas, int arrived) {
-            return new Answer(true, generation, null, null, "", micros, replicas, arrived);
+            return new Answer(true, generation, null, null, List.of(), "", micros, replicas, arrived);
         }
 
         private static Answer refused(List<Object> parts, int replicas, int arrived) {
@@ -321,7 +333,10 @@ final class RecordScript {
             String server = new String((byte[]) parts.get(1), US_ASCII);
             long micros = number(parts.get(2));
             byte[] cleanup = (byte[]) parts.get(3);
-            return new Answer(false, 0, found, cleanup, server, micros, replicas, arrived);
+            List<byte @Nullable []> values = new ArrayList<>();
+            values.add(found);
+            parts.subList(4, parts.size() - 1).forEach(value -> values.add((byte[]) value));
+            return new Answer(false, 0, found, cleanup, values, server, micros, replicas, arrived);
         }
 
         private static long number(Object digits) {

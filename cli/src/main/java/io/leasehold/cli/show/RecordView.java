@@ -38,10 +38,7 @@ public record RecordView(LeaseRecord record, Instant now, String damage, boolean
         return new RecordView(LeaseRecord.neverUsed(unreadable.key()), Instant.EPOCH, damage, false);
     }
 
-    /**
-     * The state that the record tells. {@code overdue} means that the lease should have been extended by now. Only a client that
-     * waits for the key can decide that the lease has ended.
-     */
+    /** The state that the record tells. {@code overdue} means that the lease should have been extended by now, by the wall clock of this process. */
     String stateInJson() {
         if (!damage.isEmpty()) {
             return "unreadable";

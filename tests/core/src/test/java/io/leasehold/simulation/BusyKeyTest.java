@@ -109,6 +109,25 @@ class BusyKeyTest {
         assertThat(takeTurns(Notifies.NOBODY, 8, 0.002).roundTrips()).isLessThan(4);
     }
 
+    /** As on MariaDB, and then as on a store whose reads are billed. */
+    @ParameterizedTest
+    @CsvSource({"0.001, 3, 6", "0.02, 12, 25"})
+    void shortTurnsArePolledSoonerOnlyIfTheStoreAllowsIt(double pollInterval, int leastRoundTrips, int mostRoundTrips) {
+        scenario.pollInterval = pollInterval;
+        Cost cost = takeTurns(Notifies.NOBODY, 8, 0.000_1);
+        assertThat(cost.roundTrips()).isBetween((double) leastRoundTrips, (double) mostRoundTrips);
+        assertThat(cost.requests()).isLessThan(6);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 0.012", "8, 0.012", "2, 0.1", "8, 0.1"})
+    void longerTurnsCostNoMoreReadsThanWithTheUsualInterval(int processes, double work) {
+        scenario.pollInterval = 0.01;
+        Cost usual = takeTurns(Notifies.NOBODY, processes, work);
+        scenario.pollInterval = 0.001;
+        assertThat(takeTurns(Notifies.NOBODY, processes, work).requests()).isLessThanOrEqualTo(usual.requests());
+    }
+
     /** How many turns one client takes in a row while another one waits, and the record that then grants the key to the other. */
     private record Streak(int turns, LeaseRecord handedOn) {}
 

@@ -136,7 +136,7 @@ final class Scenario {
         hasEpochs = hasAges && chance.of(0.8);
         forgetsKeys = notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.85);
         refusalsShowRecord = notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.6);
-        pollInterval = chance.among(0.02, 0.02, 1);
+        pollInterval = chance.among(0.02, 0.001, 1);
     }
 
     private void chooseApplications(Chance chance) {

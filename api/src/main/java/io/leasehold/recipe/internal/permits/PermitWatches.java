@@ -62,7 +62,9 @@ final class PermitWatches implements AutoCloseable {
             }
             return seenFree.isEmpty() ? longest : Duration.ZERO;
         }
-        Duration shortest = notifies ? SHORTEST_POLL : slots.client.traits().pollInterval();
+        Duration shortest = notifies
+                ? SHORTEST_POLL
+                : Durations.max(SHORTEST_POLL, slots.client.traits().pollInterval());
         return Durations.min(Durations.max(shortest, waited.dividedBy(2)), longest);
     }
 

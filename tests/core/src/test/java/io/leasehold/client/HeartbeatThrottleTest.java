@@ -1,0 +1,104 @@
+package io.leasehold.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.Lease;
+import io.leasehold.LeaseClient;
+import io.leasehold.LeaseClock;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
+import io.leasehold.ProviderTraits;
+import io.leasehold.spi.WriteLeaseProvider;
+import io.leasehold.testing.ScriptedProvider;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The first heartbeats of leases that were taken at once, in real time. */
+@Tag("integration")
+class HeartbeatThrottleTest {
+
+    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+
+    /** They come within 0.6 s, so without a bound hundreds are under way. A hundred threads need two seconds, and may take three. */
+    @Test
+    void aBurstSharesAHundredThreads() throws Exception {
+        holdThroughFirstHeartbeats(2_000, Duration.ofSeconds(30), Duration.ofMillis(100), 200);
+    }
+
+    /** A hundred threads would need twelve seconds, and the windows end after eight. */
+    @Test
+    void aSlowServerGetsMoreThreadsAndLosesNoLease() throws Exception {
+        holdThroughFirstHeartbeats(1_200, Duration.ofSeconds(10), Duration.ofSeconds(1), 1_024);
+    }
+
+    private void holdThroughFirstHeartbeats(int count, Duration ttl, Duration roundTrip, int mostThreads)
+            throws InterruptedException {
+        Set<String> extended = ConcurrentHashMap.newKeySet();
+        try (LeaseClient client = LeaseClient.builder()
+                .provider(new SlowHeartbeats(roundTrip))
+                .listener(event -> {
+                    if (event instanceof LeaseEvent.Extended one) {
+                        extended.add(one.fence().key());
+                    }
+                })
+                .open()) {
+            List<Lease> leases = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+                leases.add(client.tryAcquire(LeaseSpec.of("k" + i).ttl(ttl)).orElseThrow());
+            }
+            await().atMost(ttl).until(() -> extended.size() == count);
+            assertThat(leases).allMatch(Lease::isHeld);
+            assertThat(threads.size()).isLessThanOrEqualTo(mostThreads);
+            leases.forEach(Lease::close);
+        }
+    }
+
+    private final class SlowHeartbeats implements WriteLeaseProvider {
+        private final WriteLeaseProvider behind = new ScriptedProvider(LeaseClock.system());
+        private final Duration roundTrip;
+
+        SlowHeartbeats(Duration roundTrip) {
+            this.roundTrip = roundTrip;
+        }
+
+        @Override
+        public AcquireResult acquire(AcquireRequest request, Duration timeout) throws InterruptedException {
+            return behind.acquire(request, timeout);
+        }
+
+        @Override
+        public HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException {
+            threads.add(Thread.currentThread());
+            Thread.sleep(roundTrip.toMillis());
+            return behind.heartbeat(beat, timeout);
+        }
+
+        @Override
+        public ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
+            return behind.release(request, timeout);
+        }
+
+        @Override
+        public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
+            return behind.inspect(key, timeout);
+        }
+
+        @Override
+        public ProviderTraits traits() {
+            return behind.traits();
+        }
+
+        @Override
+        public void close() {
+            behind.close();
+        }
+    }
+}
