@@ -130,7 +130,7 @@ class RollingUpdateTest {
                 StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** The short DNS cache is the one of the production checklist. */
+    /** The short DNS cache is the one that the manual asks of applications. */
     private String jvmOptions() {
         return "-Dsun.net.inetaddr.ttl=5 -Djdk.net.hosts.file=" + directory.resolve("hosts");
     }

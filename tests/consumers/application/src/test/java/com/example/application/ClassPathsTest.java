@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -187,6 +188,14 @@ class ClassPathsTest {
                 .toList();
         Project.build(chosen.stream().map(Application::project).toList());
         return chosen.stream().map(application -> DynamicTest.dynamicTest(application.project.name(), () -> check(application)));
+    }
+
+    /** Spring would choose that library for the application's own HTTP calls. */
+    @Test
+    void theAzureProviderBringsNoApacheHttpClient() throws Exception {
+        Project project = Project.of("azure-alone", "azure-blob");
+        Project.build(List.of(project));
+        assertThat(project.resolved()).contains("leasehold-provider-azure-blob").doesNotContain("httpclient5", "httpcore5");
     }
 
     private static void check(Application application) throws Exception {
