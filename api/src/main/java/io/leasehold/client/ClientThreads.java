@@ -44,6 +44,9 @@ final class ClientThreads implements AutoCloseable {
     /** So many more heartbeats may wait for their answer until their window ends. */
     static final int LISTENING_THREADS = 512;
 
+    /** They send the first heartbeats of a burst before these are due. */
+    static final int EARLY_HEARTBEAT_THREADS = 100;
+
     private static final Duration IDLE = Duration.ofSeconds(5);
     private static final Duration END = Duration.ofSeconds(1);
     private static final Duration OFFER_AGAIN = Duration.ofMillis(20);
@@ -54,6 +57,7 @@ final class ClientThreads implements AutoCloseable {
     private final ThreadPoolExecutor ownRequests;
     private final ThreadPoolExecutor ownReleases;
     private final ExecutorService ownHeartbeats;
+    private final ExecutorService ownEarlyHeartbeats;
     private final ExecutorService ownCallbacks;
     private final Executor requests;
     private final Executor releases;
@@ -77,6 +81,7 @@ final class ClientThreads implements AutoCloseable {
         ownRequests = pool(REQUEST_THREADS, name + "-request-");
         ownReleases = pool(REQUEST_THREADS, name + "-request-release-");
         ownHeartbeats = pool(HEARTBEAT_THREADS + LISTENING_THREADS, name + "-heartbeat-");
+        ownEarlyHeartbeats = pool(EARLY_HEARTBEAT_THREADS, name + "-heartbeat-early-");
         // without a limit: the application may block as many callbacks as it likes, and the next one still runs
         ownCallbacks = pool(Integer.MAX_VALUE, name + "-callback-");
         requests = Objects.requireNonNullElse(requestExecutor, ownRequests);
@@ -171,6 +176,16 @@ final class ClientThreads implements AutoCloseable {
     /** Runs a task that sends heartbeats; does nothing once closed. */
     void heartbeat(Runnable task) {
         offerWithBackup(heartbeats, ownHeartbeats, task);
+    }
+
+    /** False if heartbeats run on the application's executor, which has its own bound. */
+    boolean ownsHeartbeatThreads() {
+        return heartbeats.equals(ownHeartbeats);
+    }
+
+    /** Runs a task that sends a heartbeat before it is due, and so may wait for a thread. */
+    void earlyHeartbeat(Runnable task) {
+        offer(ownEarlyHeartbeats, marked(task));
     }
 
     /** As {@link #complete}, for a task that may have to stop the work of a lease. */
@@ -312,6 +327,7 @@ final class ClientThreads implements AutoCloseable {
         ownRequests.shutdownNow();
         ownReleases.shutdownNow();
         ownHeartbeats.shutdownNow();
+        ownEarlyHeartbeats.shutdownNow();
         ownCallbacks.shutdown();
         if (isInside()) {
             boolean byOurselves = Thread.interrupted();
@@ -319,7 +335,8 @@ final class ClientThreads implements AutoCloseable {
             return;
         }
         try {
-            for (ExecutorService pool : List.of(ownRequests, ownReleases, ownHeartbeats, ownCallbacks)) {
+            for (ExecutorService pool :
+                    List.of(ownRequests, ownReleases, ownHeartbeats, ownEarlyHeartbeats, ownCallbacks)) {
                 if (!pool.awaitTermination(END.toMillis(), TimeUnit.MILLISECONDS)) {
                     LOG.warn("a request or callback still runs after close; its thread ends with it");
                 }

@@ -3,6 +3,7 @@ package io.leasehold.client;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Durations;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,11 @@ final class HeartbeatTries {
     /** For the heartbeat that is scheduled now. One that was scheduled before does not begin any more. */
     synchronized long nextTicket() {
         return ++ticket;
+    }
+
+    /** A ticket for sending that heartbeat before it is due. Empty if it has begun, or if another one was scheduled since. */
+    synchronized OptionalLong bringForward(long given) {
+        return given == ticket && underWay == 0 ? OptionalLong.of(++ticket) : OptionalLong.empty();
     }
 
     /**

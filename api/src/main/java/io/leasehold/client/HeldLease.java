@@ -53,6 +53,7 @@ final class HeldLease {
     /** What is to happen to a lease by itself, each once at a time. */
     enum Alarm {
         HEARTBEAT,
+        EARLY_HEARTBEAT,
         EXPIRY,
         LIMIT
     }

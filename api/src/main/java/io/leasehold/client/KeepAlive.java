@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
@@ -49,7 +50,6 @@ final class KeepAlive {
 
     private final ProviderConnection provider;
     private final ClientThreads threads;
-    private final HeartbeatThrottle throttle;
     private final ValidityClock clock;
     private final RandomGenerator random;
     private final LeakDetector leaks;
@@ -70,7 +70,6 @@ final class KeepAlive {
             int shareFrom) {
         this.provider = provider;
         this.threads = threads;
-        this.throttle = new HeartbeatThrottle(threads);
         this.clock = clock;
         this.random = random;
         this.leaks = leaks;
@@ -101,7 +100,24 @@ final class KeepAlive {
     void start(HeldLease lease) {
         lease.isStarted = true;
         watchLimit(lease);
-        heartbeatAfter(lease, jittered(lease.timing.period()), lease.validFrom);
+        Duration first = jittered(lease.timing.period());
+        long ticket = heartbeatAfter(lease, first, lease.validFrom);
+        if (threads.ownsHeartbeatThreads() && countHeld.getAsInt() > ClientThreads.EARLY_HEARTBEAT_THREADS) {
+            offerEarly(lease, ticket, first.minus(first.dividedBy(3)));
+        }
+    }
+
+    /**
+     * After a burst of grants, thousands of first heartbeats are due together, and each would start a thread. So a few threads work them off before they are
+     * due. One that they do not reach in time is sent as usual: a later heartbeat would shorten the outage that its lease survives.
+     */
+    private void offerEarly(HeldLease lease, long ticket, Duration delay) {
+        Runnable send = () -> lease.tries.bringForward(ticket).ifPresent(own -> heartbeat(lease, own));
+        lease.schedule(
+                Alarm.EARLY_HEARTBEAT,
+                threads.scheduler,
+                () -> threads.earlyHeartbeat(send),
+                untilAfter(delay, lease.validFrom));
     }
 
     /** Sets the alarms of a lease again, in case one was lost. */
@@ -140,27 +156,18 @@ final class KeepAlive {
         return Duration.ofNanos((long) (period.toNanos() * (0.95 + random.nextDouble() * 0.10)));
     }
 
-    private void heartbeatAfter(HeldLease lease, Duration delay, long from) {
+    /** Returns the ticket of that heartbeat. */
+    @CanIgnoreReturnValue
+    private long heartbeatAfter(HeldLease lease, Duration delay, long from) {
         synchronized (lease) { // so that the alarm is that of the newest ticket
             long ticket = lease.tries.nextTicket();
             lease.schedule(
                     Alarm.HEARTBEAT,
                     threads.scheduler,
-                    () -> throttle.send(() -> heartbeat(lease, ticket), patienceOf(lease)),
+                    () -> threads.heartbeat(() -> heartbeat(lease, ticket)),
                     untilAfter(delay, from));
+            return ticket;
         }
-    }
-
-    /**
-     * How long a heartbeat may wait for a thread: until half a period after it was due, or a quarter of what its lease has left then if that is less. One that
-     * follows a miss or a slow answer is later than that, and does not wait.
-     */
-    private static Duration patienceOf(HeldLease lease) {
-        Duration period = lease.timing.period();
-        Duration leftWhenDue =
-                Duration.ofNanos(lease.timing.windowNanos(lease.guard.ttl())).minus(period);
-        Duration longest = Durations.min(period.dividedBy(2), leftWhenDue.dividedBy(4));
-        return Durations.min(longest, longest.plus(lease.remaining()).minus(leftWhenDue));
     }
 
     /** What is left of a delay that began earlier. */
@@ -465,9 +472,8 @@ final class KeepAlive {
             if (remove(lease)) {
                 KeepAlive.this.watchExpiry(lease);
                 long ticket = lease.tries.nextTicket();
-                throttle.send(
-                        () -> Optional.ofNullable(begin(lease, ticket)).ifPresent(own -> send(lease, own)),
-                        patienceOf(lease));
+                threads.heartbeat(
+                        () -> Optional.ofNullable(begin(lease, ticket)).ifPresent(own -> send(lease, own)));
             }
         }
 

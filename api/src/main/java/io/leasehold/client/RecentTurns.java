@@ -13,6 +13,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class RecentTurns {
 
+    /** Two rounds of a full queue. Thousands of short turns, long ago, must not hide the long ones since. */
+    private static final int MAX_TURNS = 50;
+
     private final ValidityClock clock;
     private final Map<String, LastGrants> grants = Waiters.boundedMap();
 
@@ -29,11 +32,9 @@ final class RecentTurns {
         this.clock = clock;
     }
 
-    void grantedAfterWait(HeldLease lease) {
-        Grant grant = new Grant(lease.fence.token().generation(), clock.nanoTime());
-        grants.compute(
-                lease.fence.key(),
-                (key, last) -> new LastGrants(last == null ? grant : last.newer, grant, Optional.empty()));
+    void grantedAfterWait(String key, long generation) {
+        Grant grant = new Grant(generation, clock.nanoTime());
+        grants.compute(key, (same, last) -> new LastGrants(last == null ? grant : last.newer, grant, Optional.empty()));
     }
 
     /**
@@ -57,7 +58,7 @@ final class RecentTurns {
 
     /** Empty while the record still has that grant. */
     private Optional<Duration> averageSince(Grant grant, LeaseRecord now) {
-        long turns = now.generation() - grant.generation;
+        long turns = Math.min(MAX_TURNS, now.generation() - grant.generation);
         return turns > 0 ? Optional.of(Duration.ofNanos((clock.nanoTime() - grant.atNanos) / turns)) : Optional.empty();
     }
 }

@@ -328,7 +328,7 @@ final class WaitQueue implements Piggyback.Callers {
 
     private void grant(PendingAcquire first, HeldLease lease) {
         if (WaitPlan.mayHurry(provider.traits())) {
-            recentTurns.grantedAfterWait(lease);
+            recentTurns.grantedAfterWait(key, lease.fence.token().generation());
         }
         Duration gap = WaitPlan.gapBefore(first, lease);
         Runnable handOut = () -> {

@@ -15,8 +15,7 @@
  *   <li><b>Waiting:</b> {@code Waiters}, {@code WaitQueue}, {@code WaitPlan}, {@code RecentTurns}.
  *   <li><b>Acquiring:</b> {@code Acquirer}, {@code PendingAcquire}, {@code Attempt}, {@code Terms}, {@code TurnStatistics},
  *       {@code SuspectedDeadHolder}.
- *   <li><b>Holding:</b> {@code HeldLeases}, {@code HeldLease}, {@code KeepAlive}, {@code HeartbeatTries}, {@code HeartbeatThrottle},
- *       {@code LeakDetector}, {@code LossCause}.
+ *   <li><b>Holding:</b> {@code HeldLeases}, {@code HeldLease}, {@code KeepAlive}, {@code HeartbeatTries}, {@code LeakDetector}, {@code LossCause}.
  *   <li><b>Releasing:</b> {@code Releaser}, {@code Piggyback}, {@code BackgroundReleases}, {@code OverdueReleases}.
  *   <li><b>The way to the provider:</b> {@code ProviderConnection}, {@code OpenCalls}, {@code Admission}, {@code Hints}, {@code Ping},
  *       {@code AccessDenial}.

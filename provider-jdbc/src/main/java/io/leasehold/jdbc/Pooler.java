@@ -73,7 +73,7 @@ final class Pooler {
         }
     }
 
-    /** The driver would prepare a statement under a name that is taken in the next session. */
+    /** Keeps the driver from preparing a statement under a name, which may be taken in the next session. */
     static void leaveUnprepared(Statement statement) throws SQLException {
         if (HAS_DRIVER && statement.isWrapperFor(PGStatement.class)) {
             statement.unwrap(PGStatement.class).setPrepareThreshold(0);

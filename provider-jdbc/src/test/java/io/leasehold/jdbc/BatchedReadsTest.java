@@ -15,9 +15,12 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +50,36 @@ class BatchedReadsTest {
     void onPostgresqlAndMariadb(boolean isPostgresql) throws Exception {
         try (SqlServer server = isPostgresql ? SqlServer.postgres(directory) : SqlServer.mariaDb(directory)) {
             readsInBatches(server.url());
+        }
+    }
+
+    /** A plan that the server has kept for a small table would read all rows of the grown one. */
+    @Test
+    @Tag("servers")
+    void postgresqlKeepsNoPlanForManyKeys() throws Exception {
+        List<Connection> connections = new CopyOnWriteArrayList<>();
+        try (SqlServer server = SqlServer.postgres(directory);
+                LeaseClient client = LeaseClient.builder()
+                        .provider(JdbcLeases.at(
+                                () -> {
+                                    Connection connection = DriverManager.getConnection(server.url());
+                                    connections.add(connection);
+                                    return connection;
+                                },
+                                1))
+                        .open()) {
+            List<String> keys =
+                    IntStream.range(0, 200).mapToObj(number -> "k" + number).toList();
+            for (int i = 0; i < 20; i++) {
+                assertThat(client.inspectAll(keys)).isEmpty();
+            }
+            assertThat(connections).isNotEmpty().allSatisfy(connection -> {
+                try (Statement statement = connection.createStatement();
+                        ResultSet kept = statement.executeQuery(
+                                "select 1 from pg_prepared_statements where cardinality(parameter_types) > 100")) {
+                    assertThat(kept.next()).isFalse();
+                }
+            });
         }
     }
 

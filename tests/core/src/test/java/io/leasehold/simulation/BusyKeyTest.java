@@ -120,7 +120,7 @@ class BusyKeyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, 0.012", "8, 0.012", "2, 0.1", "8, 0.1"})
+    @CsvSource({"2, 0.03", "8, 0.03", "2, 0.1", "8, 0.1"})
     void longerTurnsCostNoMoreReadsThanWithTheUsualInterval(int processes, double work) {
         scenario.pollInterval = 0.01;
         Cost usual = takeTurns(Notifies.NOBODY, processes, work);

@@ -15,6 +15,7 @@ import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,20 +24,24 @@ import org.junit.jupiter.api.Test;
 
 /** The first heartbeats of leases that were taken at once, in real time. */
 @Tag("integration")
-class HeartbeatThrottleTest {
+class BurstOfHeartbeatsTest {
 
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    private final Map<String, Integer> beats = new ConcurrentHashMap<>();
 
-    /** They come within 0.6 s, so without a bound hundreds are under way. A hundred threads need two seconds, and may take three. */
+    /** They are due within a second, so hundreds would be under way. A hundred threads need two seconds, and begin three seconds early. */
     @Test
     void aBurstSharesAHundredThreads() throws Exception {
-        holdThroughFirstHeartbeats(2_000, Duration.ofSeconds(30), Duration.ofMillis(100), 200);
+        holdThroughFirstHeartbeats(2_000, Duration.ofSeconds(45), Duration.ofMillis(100), 150);
+        assertThat(beats.values())
+                .as("an early heartbeat replaces the one that is due")
+                .containsOnly(1);
     }
 
     /** A hundred threads would need twelve seconds, and the windows end after eight. */
     @Test
     void aSlowServerGetsMoreThreadsAndLosesNoLease() throws Exception {
-        holdThroughFirstHeartbeats(1_200, Duration.ofSeconds(10), Duration.ofSeconds(1), 1_024);
+        holdThroughFirstHeartbeats(1_200, Duration.ofSeconds(10), Duration.ofSeconds(1), 1_124);
     }
 
     private void holdThroughFirstHeartbeats(int count, Duration ttl, Duration roundTrip, int mostThreads)
@@ -77,6 +82,7 @@ class HeartbeatThrottleTest {
         @Override
         public HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException {
             threads.add(Thread.currentThread());
+            beats.merge(beat.guard().key(), 1, Integer::sum);
             Thread.sleep(roundTrip.toMillis());
             return behind.heartbeat(beat, timeout);
         }
