@@ -47,7 +47,7 @@ final class Suites {
             server("postgresql", 325, FEWER_KEYS),
             delayed("postgresql", 700),
             server("mariadb", 370, FEWER_KEYS),
-            delayed("mariadb", 700),
+            delayed("mariadb", 820),
             server("etcd", 225, MANY_KEYS),
             delayed("etcd", 440),
             server("zookeeper", 285, MANY_KEYS),
