@@ -4,8 +4,8 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
-import io.leasehold.spi.Causes;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 public final class InGracePeriod extends Exception {
 
     private static final long serialVersionUID = 1;
+
+    /** Causes may form a circle. */
+    private static final int MAX_DEPTH = 10;
 
     private final String key;
     private final long generation;
@@ -47,8 +50,8 @@ public final class InGracePeriod extends Exception {
 
     /** {@return the grace period that has caused this error; empty for any other error} */
     public static Optional<InGracePeriod> causeOf(@Nullable Throwable error) {
-        return Stream.ofNullable(error)
-                .flatMap(Causes::of)
+        return Stream.iterate(error, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_DEPTH)
                 .filter(InGracePeriod.class::isInstance)
                 .map(InGracePeriod.class::cast)
                 .findFirst();
