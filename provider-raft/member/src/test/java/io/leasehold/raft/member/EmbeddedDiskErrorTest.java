@@ -30,11 +30,18 @@ class EmbeddedDiskErrorTest {
             group.startReady(1, 2, 3);
             FencingToken before = group.grant("orders");
             int leader = group.leader();
+            group.stop(leader); // before the disk is filled, because it gives back the room that its log has reserved
+            group.grant("orders");
+            int next = group.leader();
+            int other = 1 + 2 + 3 - leader - next;
             fill(directory.resolve("ballast"));
-            group.stop(leader); // so the others have to write their votes
-            int other = leader % 3 + 1;
+            // so it has to write its vote
+            var unused = group.consensus(next).transfer(group.node(other).nodeId(), LocalGroup.TIMEOUT);
             await().atMost(LocalGroup.TIMEOUT).until(group.node(other)::isClosed);
-            Thread.sleep(6_000); // a start that meets the same error
+            await("a start that meets the same error")
+                    .atMost(LocalGroup.TIMEOUT)
+                    .until(() -> group.consensus(other).dead().orElse("").contains("cannot start"));
+            assertThat(group.node(other).status()).contains("\"state\":\"dead\"", "NO_SPACE");
 
             Files.delete(directory.resolve("ballast"));
             group.start(leader);
