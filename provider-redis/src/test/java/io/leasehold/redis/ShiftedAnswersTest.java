@@ -17,12 +17,14 @@ import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
+import io.lettuce.core.AclSetuserArgs;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.buffer.ByteBuf;
@@ -190,13 +192,24 @@ class ShiftedAnswersTest {
                 assertThat(request.getValue().send()).isNotNull();
             }
 
+            repeatsNext.set(true);
+            assertThat(store.read(KEY, TIMEOUT)).isEmpty();
+            assertThatReadAllFailsOnce(store);
+
+            // a server that hides its id gets a script for each key
+            server.run(0, redis -> redis.aclSetuser("default", AclSetuserArgs.Builder.removeCommand(CommandType.INFO)));
+            assertThat(store.read(KEY, TIMEOUT)).isEmpty();
             repeatsNext.set(true); // of the read that precedes the others
-            assertThat(readAll(store))
-                    .failsWithin(TIMEOUT)
-                    .withThrowableThat()
-                    .withCauseInstanceOf(LeaseOutcomeUnknownException.class);
-            assertThat(readAll(store)).succeedsWithin(TIMEOUT).isEqualTo(Optional.empty());
+            assertThatReadAllFailsOnce(store);
         }
+    }
+
+    private static void assertThatReadAllFailsOnce(RecordStore store) throws InterruptedException {
+        assertThat(readAll(store))
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .withCauseInstanceOf(LeaseOutcomeUnknownException.class);
+        assertThat(readAll(store)).succeedsWithin(TIMEOUT).isEqualTo(Optional.empty());
     }
 
     private static CompletableFuture<Optional<Stored>> readAll(RecordStore store) throws InterruptedException {
