@@ -30,8 +30,8 @@ import java.util.random.RandomGenerator;
  *       turns, and asks again if they are short ({@link #untilPlace}).
  *   <li>If the store sends no notifications, each waiter polls after about half of the time that it expects to wait,
  *       and at least twice per claim ({@link #beforeTurn}).
- *   <li>If such a store allows more than a poll in 10 ms, and the turns are shorter than that, each waiter polls when it
- *       expects to be the first. Only the first polls more often than every 10 ms ({@link #amongShortTurns}).
+ *   <li>If such a store allows more than a poll in 10 ms, and the turns are shorter than that, each waiter polls after half
+ *       of the time until it expects to be the first. Only the first polls more often than every 10 ms ({@link #amongShortTurns}).
  * </ol>
  *
  * <p>Each pause gets up to a tenth of jitter, and ends at the latest when the holder's lease should expire.

@@ -117,10 +117,16 @@ class BatchedReadsTest {
                                 .removeCommand(CommandType.INFO)));
         try (LeaseClient writer = open();
                 LeaseClient client = LeaseClient.open("redis://blind:secret@127.0.0.1:" + server.port())) {
-            List<String> keys = use(writer, 20);
+            List<String> keys = use(writer, 900);
             long before = scripts();
-            assertThat(client.inspectAll(keys)).hasSize(20);
-            assertThat(scripts() - before).isGreaterThanOrEqualTo(20);
+            assertThat(client.inspectAll(keys)).hasSize(900);
+            assertThat(scripts() - before).isGreaterThanOrEqualTo(900);
+
+            before = scripts();
+            assertThat(client.admin().list("order/", LONG)).hasSize(900);
+            assertThat(scripts() - before)
+                    .as("two scripts follow the pages of SCAN, and only one is awaited before the reads of a page")
+                    .isBetween(900L, 903L);
         }
     }
 
