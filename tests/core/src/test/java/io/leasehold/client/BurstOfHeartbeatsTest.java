@@ -7,16 +7,12 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseEvent;
-import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
-import io.leasehold.ProviderTraits;
-import io.leasehold.spi.WriteLeaseProvider;
 import io.leasehold.testing.ScriptedProvider;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +28,8 @@ class BurstOfHeartbeatsTest {
     /** They are due within a second, so hundreds would be under way. A hundred threads need two seconds, and begin three seconds early. */
     @Test
     void aBurstSharesAHundredThreads() throws Exception {
-        holdThroughFirstHeartbeats(2_000, Duration.ofSeconds(45), Duration.ofMillis(100), 150);
+        holdThroughFirstHeartbeats(2_000, Duration.ofSeconds(45), Duration.ofMillis(100));
+        assertThat(threads).hasSizeLessThanOrEqualTo(150);
         assertThat(beats.values())
                 .as("an early heartbeat replaces the one that is due")
                 .containsOnly(1);
@@ -41,11 +38,11 @@ class BurstOfHeartbeatsTest {
     /** A hundred threads would need twelve seconds, and the windows end after eight. */
     @Test
     void aSlowServerGetsMoreThreadsAndLosesNoLease() throws Exception {
-        holdThroughFirstHeartbeats(1_200, Duration.ofSeconds(10), Duration.ofSeconds(1), 1_124);
+        holdThroughFirstHeartbeats(1_200, Duration.ofSeconds(10), Duration.ofSeconds(1));
+        assertThat(threads).hasSizeGreaterThan(150);
     }
 
-    private void holdThroughFirstHeartbeats(int count, Duration ttl, Duration roundTrip, int mostThreads)
-            throws InterruptedException {
+    private void holdThroughFirstHeartbeats(int count, Duration ttl, Duration roundTrip) throws InterruptedException {
         Set<String> extended = ConcurrentHashMap.newKeySet();
         try (LeaseClient client = LeaseClient.builder()
                 .provider(new SlowHeartbeats(roundTrip))
@@ -61,22 +58,16 @@ class BurstOfHeartbeatsTest {
             }
             await().atMost(ttl).until(() -> extended.size() == count);
             assertThat(leases).allMatch(Lease::isHeld);
-            assertThat(threads.size()).isLessThanOrEqualTo(mostThreads);
             leases.forEach(Lease::close);
         }
     }
 
-    private final class SlowHeartbeats implements WriteLeaseProvider {
-        private final WriteLeaseProvider behind = new ScriptedProvider(LeaseClock.system());
+    private final class SlowHeartbeats extends ForwardingProvider {
         private final Duration roundTrip;
 
         SlowHeartbeats(Duration roundTrip) {
+            super(new ScriptedProvider(LeaseClock.system()));
             this.roundTrip = roundTrip;
-        }
-
-        @Override
-        public AcquireResult acquire(AcquireRequest request, Duration timeout) throws InterruptedException {
-            return behind.acquire(request, timeout);
         }
 
         @Override
@@ -84,27 +75,7 @@ class BurstOfHeartbeatsTest {
             threads.add(Thread.currentThread());
             beats.merge(beat.guard().key(), 1, Integer::sum);
             Thread.sleep(roundTrip.toMillis());
-            return behind.heartbeat(beat, timeout);
-        }
-
-        @Override
-        public ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
-            return behind.release(request, timeout);
-        }
-
-        @Override
-        public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
-            return behind.inspect(key, timeout);
-        }
-
-        @Override
-        public ProviderTraits traits() {
-            return behind.traits();
-        }
-
-        @Override
-        public void close() {
-            behind.close();
+            return super.heartbeat(beat, timeout);
         }
     }
 }

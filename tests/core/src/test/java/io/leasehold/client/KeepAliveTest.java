@@ -7,16 +7,10 @@ import io.leasehold.Lease.LeaseState;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
-import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
-import io.leasehold.ProviderTraits;
 import io.leasehold.spi.WriteLeaseProvider;
-import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
-import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
-import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
-import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.ManualClock;
@@ -25,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -46,8 +39,7 @@ class KeepAliveTest {
     private static final Duration TTL = Duration.ofSeconds(10);
 
     /** Counts the heartbeats of single leases, and blocks those of some keys. */
-    private static final class Counting implements WriteLeaseProvider {
-        private final WriteLeaseProvider behind;
+    private static final class Counting extends ForwardingProvider {
         private final AtomicInteger beats = new AtomicInteger();
         private final Map<LeaseId, Integer> underWay = new ConcurrentHashMap<>();
         private final AtomicInteger mostAtOnce = new AtomicInteger();
@@ -55,12 +47,7 @@ class KeepAliveTest {
         private volatile boolean down;
 
         Counting(WriteLeaseProvider behind) {
-            this.behind = behind;
-        }
-
-        @Override
-        public AcquireResult acquire(AcquireRequest request, Duration timeout) throws InterruptedException {
-            return behind.acquire(request, timeout);
+            super(behind);
         }
 
         @Override
@@ -73,7 +60,7 @@ class KeepAliveTest {
                     throw new io.leasehold.LeaseOutcomeUnknownException("stuck");
                 }
                 beats.incrementAndGet();
-                return behind.heartbeat(beat, timeout);
+                return super.heartbeat(beat, timeout);
             } finally {
                 underWay.merge(id, -1, Integer::sum);
             }
@@ -81,26 +68,6 @@ class KeepAliveTest {
 
         private boolean isStuck(Heartbeat beat) {
             return down && beat.guard().key().startsWith("stuck");
-        }
-
-        @Override
-        public ReleaseResult release(ReleaseRequest request, Duration timeout) throws InterruptedException {
-            return behind.release(request, timeout);
-        }
-
-        @Override
-        public Optional<LeaseRecord> inspect(String key, Duration timeout) throws InterruptedException {
-            return behind.inspect(key, timeout);
-        }
-
-        @Override
-        public ProviderTraits traits() {
-            return behind.traits();
-        }
-
-        @Override
-        public void close() {
-            behind.close();
         }
     }
 
