@@ -94,11 +94,11 @@ class EtcdConnectionTest {
         Redeployment.requireUnloaded(node.uri());
     }
 
-    /** When this fails, Netty removes its listener from the Flight Recorder, and the manual can drop the option. */
+    /** When this fails, Netty removes its listener from the Flight Recorder, and the providers can leave its events on. */
     @Test
     @Tag("slow")
-    void withoutTheOptionNettyKeepsEachEndedApplication() {
-        assertThatThrownBy(() -> Redeployment.requireUnloaded(node.uri()))
+    void ifTheUserKeepsNettysEventsItKeepsEachEndedApplication() {
+        assertThatThrownBy(() -> Redeployment.requireUnloaded(node.uri(), Map.of("io.netty.jfr.enabled", "true")))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("still in memory");
     }

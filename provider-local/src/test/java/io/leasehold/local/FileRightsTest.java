@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -44,11 +46,18 @@ class FileRightsTest {
         run(0, "chgrp", GROUP, leases.toString());
         run(0, "chmod", "2770", leases.toString());
 
-        assertThat(useAs(0, "64001", GROUP, classPath, leases)).contains("generation 1");
-        assertThat(useAs(0, "64002", GROUP, classPath, leases)).contains("generation 2");
+        long first = generationIn(useAs(0, "64001", GROUP, classPath, leases));
+        long second = generationIn(useAs(0, "64002", GROUP, classPath, leases));
+        assertThat(second).as("both users have written the same record").isEqualTo(first + 1);
         assertThat(useAs(1, "64003", "64003", classPath, leases))
                 .contains(leases.toString())
                 .doesNotContain("generation");
+    }
+
+    private static long generationIn(String output) {
+        Matcher generation = Pattern.compile("generation (\\d+)").matcher(output);
+        assertThat(generation.find()).as(output).isTrue();
+        return Long.parseLong(generation.group(1));
     }
 
     /** The build's own files may be closed to other users. */

@@ -169,8 +169,10 @@ class MongoClusterTest {
                         .version()
                         .orElseThrow();
                 set.members.get(1 - primary).process().kill();
+                // the server, the driver and the caller have the same time limit, so any of them may end the write
                 assertThatThrownBy(() -> store.compareAndSet("key", first, RECORD, SHORT))
-                        .isInstanceOfAny(MongoException.class, LeaseOutcomeUnknownException.class);
+                        .isInstanceOfAny(
+                                MongoException.class, TimeoutException.class, LeaseOutcomeUnknownException.class);
             }
         }
     }
