@@ -20,6 +20,7 @@ import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.servers.MongoLauncher;
 import io.leasehold.servers.RunningServer;
+import io.leasehold.tck.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -168,11 +169,19 @@ class MongoClusterTest {
                 Version first = store.compareAndSet("key", Version.ABSENT, RECORD, TIMEOUT)
                         .version()
                         .orElseThrow();
-                set.members.get(1 - primary).process().kill();
+                ServerProcess secondary = set.members.get(1 - primary).process();
+                secondary.kill();
                 // the server, the driver and the caller have the same time limit, so any of them may end the write
                 assertThatThrownBy(() -> store.compareAndSet("key", first, RECORD, SHORT))
                         .isInstanceOfAny(
                                 MongoException.class, TimeoutException.class, LeaseOutcomeUnknownException.class);
+
+                secondary.start();
+                set.awaitAll();
+                Version latest = store.read("key", TIMEOUT).orElseThrow().version();
+                assertThat(store.compareAndSet("key", latest, RECORD, TIMEOUT).version())
+                        .as("the control: only that member was missing")
+                        .isPresent();
             }
         }
     }
