@@ -2,10 +2,12 @@ package io.leasehold.simulation;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseSpec;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 
 /** One process that holds many other keys. It releases a random half, and somebody deletes the record of one that it keeps. */
@@ -63,11 +65,18 @@ final class ManyLeases {
         Lease deleted = leases.get(leases.size() - 1);
         world.deleteByHand(deleted.key());
         node.machine.task(NOTICED_WITHIN * world.scenario.ttl, () -> {
-            if (deleted.isHeld() && !world.scenario.faults.contains(Fault.STORM)) {
+            if (deleted.isHeld() && !world.scenario.faults.contains(Fault.STORM) && !isWrittenBack(deleted)) {
                 world.fail(Check.UNNOTICED, "%s is held %d ttl after its deletion", deleted.key(), NOTICED_WITHIN);
             }
             isDone = true;
         });
+    }
+
+    /** After a failover, a deleted record looks like a lost grant. Then the holder has its record again, and there is no loss to notice. */
+    private boolean isWrittenBack(Lease lease) {
+        Optional<LeaseId> named = world.server.record(lease.key()).leaseId();
+        return world.counted("grace periods") > 0
+                && named.equals(Optional.of(lease.fence().leaseId()));
     }
 
     /** Blocks until its checks are made. */
