@@ -9,9 +9,11 @@ import io.leasehold.spi.LeaseRules;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult.HeldByOther;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a waiter that was refused when to poll next, and which records to watch until then. The waiter must notice its
@@ -72,8 +74,10 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
     /** Behind more waiters, a gap would make their turns so late that each needs a confirming write. */
     private static final int LONGEST_QUEUE_FOR_GAP = 4;
 
+    /** {@code before} is the record that the try before this one has met, if there was one. */
     static WaitPlan after(
             HeldByOther held,
+            @Nullable LeaseRecord before,
             PendingAcquire caller,
             RecentTurns recent,
             ProviderTraits traits,
@@ -91,7 +95,7 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
             plan = withoutPlace(record, caller.turns, ofTtl);
         } else {
             plan = inFront == 0
-                    ? asFirst(record, caller.turns, ofClaim)
+                    ? asFirst(record, before, caller, ofClaim)
                     : inQueue(record, inFront, caller.turns, ofTtl);
         }
         boolean isTooHasty = place.isEmpty()
@@ -140,16 +144,23 @@ record WaitPlan(Duration untilNextPoll, List<String> followedKeys, boolean isNot
 
     /**
      * If the holder dies, the first waiter must be the first to know, and a store without ages cannot tell it when the last heartbeat came. So it watches
-     * the heartbeats, once the turn is slow.
+     * the heartbeats, once the turn is slow. A waiter without a mailbox watches the record already, and a second watch would cause two tries for each write.
      */
-    private static WaitPlan asFirst(LeaseRecord record, TurnStatistics turns, Duration longest) {
-        if (turns.waited().compareTo(SLOW_TURN) < 0) {
+    private static WaitPlan asFirst(
+            LeaseRecord record, @Nullable LeaseRecord before, PendingAcquire caller, Duration longest) {
+        if (caller.turns.waited().compareTo(SLOW_TURN) < 0) {
             return new WaitPlan(Durations.min(SLOW_TURN, longest), List.of(), true);
         }
+        List<String> keys = new ArrayList<>();
+        // the answer to a join does not show the mailbox yet
+        boolean hasJustJoined = before == null || caller.inFront(before).isEmpty();
+        if (hasJustJoined || !record.queue().get(0).mailbox().isEmpty()) {
+            keys.add(record.key());
+        }
         int slot = record.session().indexOf('#');
-        List<String> keys = slot < 0
-                ? List.of(record.key())
-                : List.of(record.key(), LeaseAdmin.SESSIONS + record.session().substring(0, slot));
+        if (slot >= 0) {
+            keys.add(LeaseAdmin.SESSIONS + record.session().substring(0, slot));
+        }
         return new WaitPlan(longest, keys, true);
     }
 

@@ -373,7 +373,7 @@ final class WaitQueue implements Piggyback.Callers {
             first.result.completeExceptionally(first.refusal());
             return Rest.NONE;
         }
-        WaitPlan plan = WaitPlan.after(held, first, recentTurns, provider.traits(), random);
+        WaitPlan plan = WaitPlan.after(held, before, first, recentTurns, provider.traits(), random);
         isNotified = plan.isNotified();
         follow(plan.followedKeys());
         Duration poll = plan.untilNextPoll();
