@@ -74,33 +74,34 @@
     <!-- The page of the project and, with ".git", its repository. The BOM has no parent and repeats it. build/release asks whether both exist. -->
     <home>https://leasehold.io/leasehold</home>
 
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <!-- Fixed, so that the same sources give the same jars, byte for byte. build/release sets it. -->
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. The newest of each need not resolve: after raising one, run ./verify all with an empty local repository. -->
-    <awssdk.version>2.54.15</awssdk.version>
-    <azure-blob.version>12.35.0</azure-blob.version>
-    <azure-identity.version>1.18.4</azure-identity.version>
+    <awssdk.version>2.59.7</awssdk.version>
+    <azure-blob.version>12.37.3</azure-blob.version>
+    <azure-identity.version>1.19.1</azure-identity.version>
     <!-- That of the AWS SDK. -->
     <httpclient.version>5.6.4</httpclient.version>
     <!-- For Lettuce and the Azure SDK. -->
-    <reactor.version>3.7.19</reactor.version>
+    <reactor.version>3.9.1</reactor.version>
     <caffeine.version>3.3.1</caffeine.version>
     <curator.version>5.9.0</curator.version>
-    <grpc.version>1.82.0</grpc.version>
+    <!-- The last that asks for Netty 4.1. A later one would mix 4.2 with the 4.1 of Lettuce and ZooKeeper. -->
+    <grpc.version>1.82.4</grpc.version>
     <!-- That of jetcd: newer ones read its generated code, but older ones do not read ours. -->
-    <protobuf.version>3.25.8</protobuf.version>
-    <jackson.version>2.22.4</jackson.version>
+    <protobuf.version>3.25.9</protobuf.version>
+    <jackson.version>2.23.1</jackson.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Lettuce 6 runs on Netty 4.1 and 4.2, Lettuce 7 only on 4.2. The provider works with both, so an application may choose 7. -->
-    <lettuce.version>6.8.2.RELEASE</lettuce.version>
-    <mongodb.version>5.15.0</mongodb.version>
+    <lettuce.version>6.9.0.RELEASE</lettuce.version>
+    <mongodb.version>5.17.0</mongodb.version>
     <!-- That of the command and of the etcd provider. Other providers leave Netty to their drivers: docs/operate/class-paths.md says why. -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
     <ratis.version>3.3.0</ratis.version>
@@ -108,34 +109,36 @@
     <prometheus.version>1.3.10</prometheus.version>
     <!-- The oldest that we support; the build also runs applications with the newest. -->
     <micrometer.version>1.15.12</micrometer.version>
-    <hibernate.version>6.6.53.Final</hibernate.version>
+    <hibernate.version>6.6.59.Final</hibernate.version>
     <shedlock.version>6.10.0</shedlock.version>
     <spring-integration.version>6.5.10</spring-integration.version>
     <spring.version>6.2.19</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <zookeeper.version>3.9.5</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
 
     <!-- Test time, and run time of the kit. JUnit 5, because a kit built on 5 also runs under 6, not the reverse. -->
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <h2.version>2.4.240</h2.version>
-    <junit.version>5.14.4</junit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <h2.version>2.5.252</h2.version>
+    <junit.version>5.14.5</junit.version>
     <!-- That of the oldest Spring Boot. -->
     <spring-data-mongodb.version>4.5.13</spring-data-mongodb.version>
-    <kubernetes-client.version>7.5.2</kubernetes-client.version>
-    <hikaricp.version>6.3.3</hikaricp.version>
-    <mariadb.version>3.5.11</mariadb.version>
+    <kubernetes-client.version>8.0.0</kubernetes-client.version>
+    <!-- That of kubernetes-client. -->
+    <jackson-3.version>3.2.3</jackson-3.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
+    <mariadb.version>4.0.0</mariadb.version>
     <!-- Annotations in the classes of ZooKeeper's client, of which javac warns where they are missing. -->
-    <spotbugs.version>4.0.2</spotbugs.version>
+    <spotbugs.version>4.10.5</spotbugs.version>
     <!-- What a ZooKeeper server needs besides the client. -->
-    <metrics.version>4.2.30</metrics.version>
-    <snappy.version>1.1.10.7</snappy.version>
-    <sqlite.version>3.53.4.0</sqlite.version>
+    <metrics.version>4.2.40</metrics.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
 
-    <!-- Build time. Later versions of Error Prone do not run on JDK 17. -->
-    <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <!-- Build time. -->
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <license.directory>${project.basedir}/..</license.directory>
@@ -229,7 +232,7 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>2.50.0</version>
+        <version>2.54.0</version>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
@@ -294,7 +297,7 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.6.0-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <groupId>io.etcd</groupId>
@@ -345,17 +348,17 @@
       <dependency>
         <groupId>com.microsoft.azure</groupId>
         <artifactId>msal4j</artifactId>
-        <version>1.23.1</version>
+        <version>1.26.1</version>
       </dependency>
       <dependency>
         <groupId>net.java.dev.jna</groupId>
         <artifactId>jna</artifactId>
-        <version>5.17.0</version>
+        <version>5.19.1</version>
       </dependency>
       <dependency>
         <groupId>net.java.dev.jna</groupId>
         <artifactId>jna-platform</artifactId>
-        <version>5.17.0</version>
+        <version>5.19.1</version>
       </dependency>
       <dependency>
         <groupId>com.zaxxer</groupId>
@@ -502,9 +505,15 @@
         <exclusions>
           <exclusion>
             <groupId>io.fabric8</groupId>
-            <artifactId>kubernetes-httpclient-vertx</artifactId>
+            <artifactId>kubernetes-httpclient-vertx-5</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <!-- The libraries below kubernetes-client ask for two versions. -->
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>3.1.1</version>
       </dependency>
       <dependency>
         <groupId>io.fabric8</groupId>
@@ -610,11 +619,11 @@
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
 
         <plugin>
@@ -628,7 +637,7 @@
 
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <includes>
               <include>**/*Test.java</include>
@@ -699,7 +708,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <palantirJavaFormat>
@@ -768,7 +777,7 @@
     <profile>
       <id>linters</id>
       <activation>
-        <jdk>[17,18)</jdk>
+        <jdk>[25,26)</jdk>
         <property>
           <name>!quick</name>
         </property>
@@ -795,7 +804,8 @@
               </annotationProcessorPaths>
             </configuration>
             <executions>
-              <!-- Off: serial (nobody serialises our exceptions), and InvalidBlockTag, which refuses the standard tag @hidden. Javadoc checks the tags of the public API. -->
+              <!-- Off: serial (nobody serialises our exceptions), and InvalidBlockTag, which refuses the standard tag @hidden. Javadoc checks the tags of the public API.
+                   Also off are three checks of style, which would have us rewrite code that is clear. -->
               <execution>
                 <id>default-compile</id>
                 <configuration>
@@ -804,7 +814,7 @@
                     <arg>-Xlint:all,-serial</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR -Xep:InvalidBlockTag:OFF ${error-prone.more}</arg>
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR -Xep:InvalidBlockTag:OFF -Xep:UnnamedVariable:OFF -Xep:InlineFormatString:OFF -Xep:RefactorSwitch:OFF ${error-prone.more}</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -856,10 +866,10 @@
                 <configuration>
                   <rules>
                     <requireMavenVersion>
-                      <version>[3.8.7,)</version>
+                      <version>[3.10,)</version>
                     </requireMavenVersion>
                     <requireJavaVersion>
-                      <version>[17,)</version>
+                      <version>[25,)</version>
                     </requireJavaVersion>
                     <dependencyConvergence/>
                     <requireUpperBoundDeps/>
@@ -1065,7 +1075,7 @@
           <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
-            <version>0.27.0</version>
+            <version>1.1.0</version>
             <configuration>
               <oldVersion>
                 <dependency>

@@ -21,12 +21,25 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Not what JMH's processor writes. -->
     <error-prone.more>-XepExcludedPaths:.*/generated-sources/.*</error-prone.more>
-    <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
+    <dynamodb-lock-client.version>1.5.0</dynamodb-lock-client.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <jmh.version>1.37</jmh.version>
-    <redisson.version>3.52.0</redisson.version>
+    <redisson.version>4.9.0</redisson.version>
   </properties>
+
+  <!-- Fabric8 and Vert.x ask for different versions. -->
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson-3.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -220,7 +233,7 @@
     <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
-      <version>2.42.0</version>
+      <version>2.54.0</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -1,7 +1,7 @@
 # Sourced by ./leasehold, ./verify and others, with root set to the checkout: finds the JDK and Maven.
 
-JDK_FLOOR=17
-MAVEN_FLOOR=3.8.7
+JDK_FLOOR=25
+MAVEN_FLOOR=3.10.0
 
 # Sets java to the JVM that JAVA_HOME or the PATH names.
 find_java() {
@@ -13,7 +13,7 @@ find_java() {
   fi
 }
 
-# The feature release of the JVM $1: 17 for "17.0.15", 1 for "1.8.0".
+# The feature release of the JVM $1: 25 for "25.0.3", 1 for "1.8.0".
 java_release() {
   "$1" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p' | head -n 1
 }

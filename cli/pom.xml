@@ -24,7 +24,7 @@
     <forkCount>2</forkCount>
     <fast.skip>false</fast.skip>
     <fast.groups>${without-integration}</fast.groups>
-    <selenium.version>4.51.0</selenium.version>
+    <selenium.version>4.55.0</selenium.version>
   </properties>
 
   <dependencies>
@@ -154,8 +154,9 @@
     </dependency>
     <!-- For the Kubernetes manifests. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
+      <version>${jackson-3.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -270,7 +271,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>license-maven-plugin</artifactId>
-            <version>2.7.1</version>
+            <version>2.11.0</version>
             <executions>
               <execution>
                 <id>licences</id>

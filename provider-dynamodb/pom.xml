@@ -112,7 +112,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-invoker-plugin</artifactId>
-            <version>3.10.1</version>
+            <version>3.11.0</version>
             <executions>
               <execution>
                 <id>fetch-dynamodb-local</id>

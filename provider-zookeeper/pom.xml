@@ -19,7 +19,7 @@
     <brings>org.apache.*</brings>
     <test.parallel>true</test.parallel>
     <!-- That of ZooKeeper, so that the tests run with what applications get. -->
-    <netty.version>4.1.130.Final</netty.version>
+    <netty.version>4.1.138.Final</netty.version>
   </properties>
 
   <dependencies>

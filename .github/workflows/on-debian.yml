@@ -29,10 +29,10 @@ jobs:
     env:
       LANG: C.UTF-8
     steps:
-      - name: Install Git, the JDK and Maven
+      - name: Install Git and other tools
         run: |
           apt-get update -qq
-          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends bzip2 ca-certificates curl git maven openjdk-17-jdk-headless procps
+          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends bzip2 ca-certificates curl git procps unzip
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v7
         with:
@@ -42,18 +42,29 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - id: newer
+        if: ${{ inputs.name == 'newer-jdk' }}
         uses: actions/setup-java@v6
         with:
           distribution: temurin
+          java-version: 27
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
           java-version: 25
-      - name: Run with Java 17
+      - name: Install the Maven of the wrapper
+        run: |
+          home=$(HOME=/root ./mvnw -B -version | sed -n 's/^Maven home: //p')
+          echo "$home/bin" >>"$GITHUB_PATH"
+      - name: Run with Java 25
         env:
           COMMAND: ${{ inputs.command }}
-          JAVA_HOME: /usr/lib/jvm/java-17-openjdk-amd64
           NEWER_JAVA_HOME: ${{ steps.newer.outputs.path }}
         # Maven takes its home from the user's entry, and the scripts from HOME, which the runner sets to another directory.
-        run: HOME=/root PATH="$JAVA_HOME/bin:$PATH" bash -euc "$COMMAND"
+        run: HOME=/root bash -euc "$COMMAND"
       - if: ${{ always() }}
         uses: actions/upload-artifact@v7
         with:

@@ -17,7 +17,7 @@ step_consumers() {
     consumer tests/consumers/application -P "$bom" || status=$?
   done
   consumer tests/consumers/application -P class-paths -pl class-paths || status=$?
-  for version in 3.5.16 4.2.0; do
+  for version in 3.5.16 4.2.1; do
     consumer tests/consumers/spring-boot "-Dspring-boot.version=$version" || status=$?
     consumer tests/consumers/spring-jpa "-Dspring-boot.version=$version" || status=$?
     consumer tests/consumers/spring-kotlin "-Dspring-boot.version=$version" || status=$?

@@ -65,7 +65,7 @@ package_of() {
 # Fails for a program that does not come from npm.
 npm_package_of() {
   case $1 in
-  azurite-blob) echo azurite@3.35.0 ;; # 3.37 needs Node.js 22, which Debian 12 lacks
+  azurite-blob) echo azurite@3.38.0 ;;
   *) return 1 ;;
   esac
 }

@@ -51,12 +51,11 @@ run_step() {
 }
 
 # Runs Maven on every module, as many at once as there are processors. Of two -T, the user's comes first and counts.
-# Two modules may fetch the same artifact at once, and Maven 3.8 would let them share a partial file.
 # --fail-at-end would skip all that depend on a failed module. --fail-never exits with 0, so the log has to tell.
 maven_to_the_end() {
   local status=0
   echo "${maven_begins:?}"
-  MAVEN_OPTS=${MAVEN_OPTS-$maven_jvm} maven "${maven_options[@]}" -T1C -Daether.connector.resumeDownloads=false --fail-never "$@" | tee "$logs/maven.log" || status=$?
+  MAVEN_OPTS=${MAVEN_OPTS-$maven_jvm} maven "${maven_options[@]}" -T1C --fail-never "$@" | tee "$logs/maven.log" || status=$?
   echo "${maven_ends:?}"
   [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log"
 }

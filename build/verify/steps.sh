@@ -43,15 +43,7 @@ step_build_with_servers() {
   maven_to_the_end -Pwith-servers verify
 }
 
-# From Java 24 on, the simulation runs on virtual threads, which is several times faster.
-prefer_newer_java_for_simulation() {
-  local newer
-  newer=$(newer_java_home 23)
-  [ -z "$newer" ] || maven_options+=("-Dsimulation.jvm=$newer/bin/java")
-}
-
 step_rest() {
-  prefer_newer_java_for_simulation
   maven_options+=(-Prest)
   step_build_with_servers
 }
@@ -85,7 +77,6 @@ step_slow() {
 }
 
 step_simulation() {
-  prefer_newer_java_for_simulation
   maven_test -pl tests/core -am -Dtest=SimulationTest,RecipeSimulationTest,MoveSimulationTest,ClientSchedulesTest -DexcludedGroups=upgrade -Dleasehold.seeds=5000 -Dtest.timeout=60m
 }
 

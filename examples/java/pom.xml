@@ -96,7 +96,7 @@
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
-      <version>10.10.1.1</version>
+      <version>11.14.0</version>
     </dependency>
     <dependency>
       <groupId>io.leasehold</groupId>

@@ -20,7 +20,7 @@
     <brings>org.springframework*</brings>
     <!-- The endpoint's parameters are found by their names. -->
     <maven.compiler.parameters>true</maven.compiler.parameters>
-    <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <r2dbc-postgresql.version>1.0.7.RELEASE</r2dbc-postgresql.version>
     <javadoc.doclint>all</javadoc.doclint>
     <license.directory>${project.basedir}/../..</license.directory>

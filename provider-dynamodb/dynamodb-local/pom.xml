@@ -27,7 +27,7 @@
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>bom</artifactId>
-        <version>2.54.15</version>
+        <version>2.59.7</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

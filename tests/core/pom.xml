@@ -73,17 +73,5 @@
         <test.argLine>-Xms512m -Xmx2g -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading</test.argLine>
       </properties>
     </profile>
-    <!-- From Java 24 on, the simulation runs on virtual threads, which is several times faster. The steps rest and simulation name such a JVM if there is one. -->
-    <profile>
-      <id>simulation-jvm</id>
-      <activation>
-        <property>
-          <name>simulation.jvm</name>
-        </property>
-      </activation>
-      <properties>
-        <jvm>${simulation.jvm}</jvm>
-      </properties>
-    </profile>
   </profiles>
 </project>

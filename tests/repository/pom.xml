@@ -23,7 +23,7 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <activemq.version>6.1.8</activemq.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <spring-amqp.version>3.2.12</spring-amqp.version>
     <spring-kafka.version>3.3.16</spring-kafka.version>
   </properties>
@@ -80,7 +80,7 @@
     <dependency>
       <groupId>io.nats</groupId>
       <artifactId>jnats</artifactId>
-      <version>2.20.5</version>
+      <version>2.26.4</version>
       <scope>test</scope>
     </dependency>
     <dependency>

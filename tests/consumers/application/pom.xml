@@ -29,7 +29,7 @@
 
   <properties>
     <leasehold.version>0.1.0-SNAPSHOT</leasehold.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <class-path>plain</class-path>
   </properties>
@@ -112,7 +112,7 @@
           <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-dependencies</artifactId>
-            <version>4.2.0</version>
+            <version>4.2.1</version>
             <type>pom</type>
             <scope>import</scope>
           </dependency>
@@ -138,7 +138,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
           <!-- Short runs: what the JVM saves by compiling less is more than the code loses. -->

@@ -12,7 +12,7 @@
   <properties>
     <spring-boot.version>3.5.16</spring-boot.version>
     <leasehold.version>0.1.0-SNAPSHOT</leasehold.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -112,7 +112,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>

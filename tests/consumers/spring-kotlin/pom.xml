@@ -12,7 +12,7 @@
   <properties>
     <spring-boot.version>3.5.16</spring-boot.version>
     <leasehold.version>0.1.0-SNAPSHOT</leasehold.version>
-    <kotlin.version>2.2.21</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -99,7 +99,7 @@
         <artifactId>kotlin-maven-plugin</artifactId>
         <version>${kotlin.version}</version>
         <configuration>
-          <jvmTarget>17</jvmTarget>
+          <jvmTarget>25</jvmTarget>
           <javaParameters>true</javaParameters>
         </configuration>
         <executions>
@@ -123,7 +123,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>

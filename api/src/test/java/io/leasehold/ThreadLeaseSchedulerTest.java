@@ -81,7 +81,7 @@ class ThreadLeaseSchedulerTest {
             AtomicReference<Thread> timer = new AtomicReference<>();
             scheduler.schedule(() -> timer.set(Thread.currentThread()), Duration.ZERO);
             await().until(() -> timer.get() != null);
-            long id = timer.get().getId();
+            long id = timer.get().threadId();
             ThreadMXBean threads = ManagementFactory.getThreadMXBean();
             long before = threads.getThreadInfo(id).getWaitedCount();
             for (int i = 0; i < 1_000; i++) {

@@ -127,7 +127,7 @@ record Libraries(List<ClassLoader> loaders) {
             return "add " + named.get().artifact + ", or remove the exclusion of it";
         }
         if (involved.contains(Library.LETTUCE) && involved.contains(Library.NETTY) && hasLettuce7OnNetty41()) {
-            return "Lettuce 7 needs Netty 4.2, so use io.lettuce:lettuce-core 6.8, or import io.netty:netty-bom 4.2";
+            return "Lettuce 7 needs Netty 4.2, so use io.lettuce:lettuce-core 6.9, or import io.netty:netty-bom 4.2";
         }
         if (involved.contains(Library.NETTY) && hasMixedNetty()) {
             return NETTY_BOM;
@@ -240,7 +240,7 @@ record Libraries(List<ClassLoader> loaders) {
             try {
                 List<URL> found = Collections.list(loader.getResources(name));
                 if (!found.isEmpty()) {
-                    return found;
+                    return List.copyOf(found);
                 }
             } catch (IOException e) {
                 return List.of(); // the error that is being explained matters more

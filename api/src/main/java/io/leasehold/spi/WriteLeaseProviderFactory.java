@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Creates providers; found with {@link java.util.ServiceLoader}. It has a public constructor without parameters that does
  * nothing.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 public interface WriteLeaseProviderFactory {
 
     /**

@@ -106,7 +106,7 @@ class LinkageErrorsTest {
 
         assertThat(opening(thrownBy(
                         "io.lettuce.core.RedisClient", new NoClassDefFoundError("io/netty/channel/IoHandlerFactory"))))
-                .hasMessageContainingAll("Found: Lettuce 7.7.0.RELEASE, Netty 4.1.130.Final.", "lettuce-core 6.8");
+                .hasMessageContainingAll("Found: Lettuce 7.7.0.RELEASE, Netty 4.1.130.Final.", "lettuce-core 6.9");
     }
 
     @Test

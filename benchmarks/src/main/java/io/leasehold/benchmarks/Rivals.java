@@ -86,7 +86,7 @@ final class Rivals {
                     key -> {
                         RLock lock = kind.apply(client, key);
                         lock.lock();
-                        long thread = Thread.currentThread().getId();
+                        long thread = Thread.currentThread().threadId();
                         return Held.of(lock::unlock, () -> lock.isHeldByThread(thread));
                     },
                     key -> kind.apply(client, key).tryLock(),

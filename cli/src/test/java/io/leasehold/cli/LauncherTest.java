@@ -106,7 +106,7 @@ class LauncherTest {
                 """)).isEqualTo("LEASEHOLD_CLASSPATH\nk\ndoes not offer minimum holds\n");
     }
 
-    /** Newer JDKs would warn of Netty's native library, and the oldest has to accept the option. The checkout counts as built. */
+    /** The JVM would warn of Netty's native library. The checkout counts as built. */
     @Test
     void theLauncherOfACheckoutAllowsNativeAccess() throws Exception {
         assertThat(bash("""

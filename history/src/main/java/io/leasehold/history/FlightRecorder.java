@@ -58,36 +58,38 @@ public final class FlightRecorder implements LeaseListener, AutoCloseable {
     }
 
     private static Entry entry(LeaseEvent event) {
-        if (event instanceof LeaseEvent.AttemptSent sent) {
-            return new Entry.AcquireCalled(sent.key(), sent.leaseId(), sent.term());
-        } else if (event instanceof LeaseEvent.Granted granted) {
-            return new Entry.Granted(granted.fence(), granted.validUntil());
-        } else if (event instanceof LeaseEvent.Refused refused) {
-            Kind kind = refused.outcome() == Outcome.UNKNOWN ? Kind.INFO : Kind.FAIL;
-            String outcome = refused.outcome().name().toLowerCase(Locale.ROOT).replace('_', '-');
-            return new Entry.NotGranted(refused.key(), refused.leaseId(), kind, outcome, refused.detail());
-        } else if (event instanceof LeaseEvent.Extended extended) {
-            long called = extended.nanoTime() - extended.took().toNanos();
-            return new Entry.Extended(extended.fence(), called, extended.validUntil());
-        } else if (event instanceof LeaseEvent.BeatMissed missed) {
-            String cause = missed.cause().map(Throwable::toString).orElse("no answer");
-            return new Entry.HeartbeatFailed(missed.fence(), Kind.INFO, cause);
-        } else if (event instanceof LeaseEvent.Lost lost) {
-            return new Entry.Lost(lost.fence(), lost.reason());
-        } else if (event instanceof LeaseEvent.Released released) {
-            return new Entry.ReleaseCalled(released.fence());
-        } else if (event instanceof LeaseEvent.ReleaseAnswered answered) {
-            Kind kind = switch (answered.outcome()) {
-                case "released" -> Kind.OK;
-                case "not held" -> Kind.FAIL;
-                default -> Kind.INFO;
-            };
-            long called = answered.nanoTime() - answered.took().toNanos();
-            return new Entry.ReleaseAnswered(answered.key(), answered.leaseId(), called, kind, answered.outcome());
-        } else if (event instanceof LeaseEvent.CapabilityWithdrawn withdrawn) {
-            return new Entry.Remark("withdrawn: " + withdrawn.capability() + ": " + withdrawn.reason());
-        }
-        return new Entry.Remark(event.toString());
+        return switch (event) {
+            case LeaseEvent.AttemptSent sent -> new Entry.AcquireCalled(sent.key(), sent.leaseId(), sent.term());
+            case LeaseEvent.Granted granted -> new Entry.Granted(granted.fence(), granted.validUntil());
+            case LeaseEvent.Refused refused -> {
+                Kind kind = refused.outcome() == Outcome.UNKNOWN ? Kind.INFO : Kind.FAIL;
+                String outcome =
+                        refused.outcome().name().toLowerCase(Locale.ROOT).replace('_', '-');
+                yield new Entry.NotGranted(refused.key(), refused.leaseId(), kind, outcome, refused.detail());
+            }
+            case LeaseEvent.Extended extended -> {
+                long called = extended.nanoTime() - extended.took().toNanos();
+                yield new Entry.Extended(extended.fence(), called, extended.validUntil());
+            }
+            case LeaseEvent.BeatMissed missed -> {
+                String cause = missed.cause().map(Throwable::toString).orElse("no answer");
+                yield new Entry.HeartbeatFailed(missed.fence(), Kind.INFO, cause);
+            }
+            case LeaseEvent.Lost lost -> new Entry.Lost(lost.fence(), lost.reason());
+            case LeaseEvent.Released released -> new Entry.ReleaseCalled(released.fence());
+            case LeaseEvent.ReleaseAnswered answered -> {
+                Kind kind = switch (answered.outcome()) {
+                    case "released" -> Kind.OK;
+                    case "not held" -> Kind.FAIL;
+                    default -> Kind.INFO;
+                };
+                long called = answered.nanoTime() - answered.took().toNanos();
+                yield new Entry.ReleaseAnswered(answered.key(), answered.leaseId(), called, kind, answered.outcome());
+            }
+            case LeaseEvent.CapabilityWithdrawn withdrawn ->
+                new Entry.Remark("withdrawn: " + withdrawn.capability() + ": " + withdrawn.reason());
+            default -> new Entry.Remark(event.toString());
+        };
     }
 
     /** {@return the file that it writes} */

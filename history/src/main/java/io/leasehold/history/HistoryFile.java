@@ -53,6 +53,7 @@ import org.slf4j.LoggerFactory;
  * The format of the files of a history. Each line is a JSON object, and the first line is the header; docs/history-format.md names the
  * fields. Jackson maps an {@link Entry} to fields by the names of its components. Only a fence is not one field, but three.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class HistoryFile {
 
     /** The longest line, in bytes. The final content of a register is the longest there is. */

@@ -380,16 +380,15 @@ public final class LeaseHistory {
     private record Call(Event answer, long time, long sequence) {}
 
     private Optional<Call> call(Event event) {
-        if (event.entry() instanceof Entry.Granted granted) {
-            return Optional.ofNullable(leases.get(granted.fence().leaseId()))
-                    .flatMap(lease -> lease.first(Entry.AcquireCalled.class))
-                    .map(called -> new Call(event, called.nanoTime(), called.sequence()));
-        } else if (event.entry() instanceof Entry.Extended extended) {
-            return Optional.of(new Call(event, extended.called(), Long.MIN_VALUE));
-        } else if (event.entry() instanceof Entry.Inspected read) {
-            return Optional.of(new Call(event, read.called(), Long.MIN_VALUE));
-        }
-        return Optional.of(new Call(event, event.nanoTime(), event.sequence()));
+        return switch (event.entry()) {
+            case Entry.Granted granted ->
+                Optional.ofNullable(leases.get(granted.fence().leaseId()))
+                        .flatMap(lease -> lease.first(Entry.AcquireCalled.class))
+                        .map(called -> new Call(event, called.nanoTime(), called.sequence()));
+            case Entry.Extended extended -> Optional.of(new Call(event, extended.called(), Long.MIN_VALUE));
+            case Entry.Inspected read -> Optional.of(new Call(event, read.called(), Long.MIN_VALUE));
+            default -> Optional.of(new Call(event, event.nanoTime(), event.sequence()));
+        };
     }
 
     /**

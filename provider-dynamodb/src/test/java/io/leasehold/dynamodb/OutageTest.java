@@ -91,7 +91,7 @@ class OutageTest {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread != Thread.currentThread())
                 .filter(thread -> !thread.getName().startsWith("tck-proxy"))
-                .mapToLong(thread -> Math.max(0, threads.getThreadCpuTime(thread.getId())))
+                .mapToLong(thread -> Math.max(0, threads.getThreadCpuTime(thread.threadId())))
                 .sum();
     }
 

@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The connections are new because a proxy may have forgotten the old one, and because gRPC pauses up to two minutes before it connects again.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class Members implements AutoCloseable {
 
     /** Between two rounds, so that a cluster that is away costs no busy loop (rule 12.2). */

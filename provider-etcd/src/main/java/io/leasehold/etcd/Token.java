@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
  * The login of one connection. All calls share one request for a token, because each costs the server a bcrypt. While the cluster has no authentication,
  * calls go without a token, so that an operator can hand out passwords first and turn it on later. Thread-safe; nothing blocks.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class Token {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdProviderFactory.class);

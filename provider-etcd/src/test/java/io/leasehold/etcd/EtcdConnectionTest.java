@@ -280,7 +280,7 @@ class EtcdConnectionTest {
         for (long thread : threads.getAllThreadIds()) {
             cpu.put(thread, Math.max(0, threads.getThreadCpuTime(thread)));
         }
-        cpu.remove(Thread.currentThread().getId());
+        cpu.remove(Thread.currentThread().threadId());
         return cpu;
     }
 

@@ -30,8 +30,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -182,15 +180,12 @@ class CallersThreadOnPostgresTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_21)
     void theStatementOfAnInterruptedVirtualThreadEnds() throws Exception {
         try (JdbcRecordStore store = open(server.url())) {
             warmUp(store);
             try (Connection console = locking("lock table leasehold")) {
                 FutureTask<?> call = new FutureTask<>(() -> store.read("key", Duration.ofSeconds(3)));
-                Thread caller = (Thread) Thread.class
-                        .getMethod("startVirtualThread", Runnable.class)
-                        .invoke(null, call);
+                Thread caller = Thread.startVirtualThread(call);
                 await().until(() -> server.run(BLOCKED).equals("1"));
                 caller.interrupt();
                 assertThatThrownBy(call::get).hasCauseInstanceOf(InterruptedException.class);

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 /**
  * Sends requests to the API server. It repeats a write only if the server has throttled it, and so not applied it. Thread-safe.
  *
- * <p>A healthy server ends connections of HTTP/2 with GOAWAY, to spread its load. Before Java 17.0.17 and 21.0.8, that fails all requests under way, whether
- * they were applied or not, and one that is just being sent can hang until its timeout. So requests use HTTP/1.1, whose connections end only after an
+ * <p>A healthy server ends connections of HTTP/2 with GOAWAY, to spread its load. A write whose connection ends before its answer
+ * has an unknown outcome. So requests use HTTP/1.1, whose connections end only after an
  * answer. Heartbeats are the exception: they can bear a lost answer, but on a slow server they have no time for a handshake each. They have a runner of
  * their own, so that answers to calls do not hide that their connection is dead.
  */
@@ -107,7 +107,7 @@ final class ApiServer implements AutoCloseable {
                         return Client.build(builders.get(), HttpClient.Version.HTTP_2);
                     }
 
-                    /** The server closes the connection after 90 s. If it dies before, a heartbeat has its second try. */
+                    // The server closes the connection after 90 s. If it dies before, a heartbeat has its second try.
                     @Override
                     public boolean closesIdleConnections() {
                         return true;

@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * Tells who waits for a key that its file was written: at once for writes of this store, by the operating system for those of others. Where the
  * system cannot push, or stops to, it says so once and goes on with the former. Also tells when the holder's process has ended.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class DirectoryWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryWatch.class);

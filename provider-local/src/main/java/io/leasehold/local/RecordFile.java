@@ -187,8 +187,8 @@ final class RecordFile {
 
     private int newestSlot() {
         // a grant and its confirmation have one version; the confirmation has the higher base
-        Comparator<Integer> byAge = Comparator.comparing(slot -> slots[slot].version());
-        return Collections.max(SLOTS, byAge.thenComparing(slot -> slots[slot].base()));
+        Comparator<Integer> byAge = Comparator.comparingLong(slot -> slots[slot].version());
+        return Collections.max(SLOTS, byAge.thenComparingLong(slot -> slots[slot].base()));
     }
 
     /** Where the record is that counts if the newest is lost. */
@@ -222,7 +222,7 @@ final class RecordFile {
         int base = baseSlot().orElse(newest);
         int free = SLOTS.stream()
                 .filter(slot -> slot != newest && slot != base)
-                .min(Comparator.comparing(slot -> slots[slot].version()))
+                .min(Comparator.comparingLong(slot -> slots[slot].version()))
                 .orElseThrow();
         slots[free] = next;
         return (long) free * slotSize;

@@ -121,7 +121,7 @@ final class ServerSettings {
                 ask(server, connection, true);
             }
 
-            /** The application's client may reconnect late or never, and a restart has to be noticed at once. */
+            // The application's client may reconnect late or never, and a restart has to be noticed at once.
             @Override
             public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
                 if (!isOwnClient && !handler.isClosed()) {

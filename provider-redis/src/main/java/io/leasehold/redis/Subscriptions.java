@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  * Listens to channels, with one subscription for each, whoever listens. The driver subscribes again after a reconnection. A message that is lost is lost
  * (rule 9.4). Thread-safe.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class Subscriptions extends RedisPubSubAdapter<String, byte[]> {
 
     private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Hints come on the client's event thread, which also brings the answers to requests. So a hint must not wait for one.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class Watches {
 
     private static final Logger LOG = LoggerFactory.getLogger(Watches.class);

@@ -84,6 +84,7 @@ final class ManifestFormat {
         }
     }
 
+    @SuppressWarnings("JdkObsolete") // why: only hitEnd tells a truncated header from a damaged one
     private static Matcher fieldsOf(String location, byte[] bytes) {
         String head = new String(bytes, 0, Math.min(bytes.length, MAX_HEADER_BYTES), ISO_8859_1);
         Matcher first = FIRST_LINE.matcher(head);

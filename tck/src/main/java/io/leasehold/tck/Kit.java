@@ -46,6 +46,7 @@ import org.opentest4j.TestAbortedException;
  * Gives the test of a rule its clients and stores on one back end, its time, and keys that belong to this test only. After the test
  * it checks what every test must leave behind: a history that keeps the promises, and no thread and no timer.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 final class Kit implements RuleContext, AutoCloseable {
 
     /** How many runs of one test may overlap. */

@@ -49,6 +49,7 @@ import java.util.stream.Stream;
  * What a {@link RecordStore} promises, asked of the store itself. These rules run before the rules of leases and take seconds, and their
  * messages speak of versions and records.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 interface StoreRules {
 
     private static LeaseRecord numbered(String key, int number) {

@@ -254,15 +254,12 @@ public final class TckRun {
 
     /** The key, or the prefix of many keys, that an argument names. */
     private static @Nullable String keyIn(Object argument) {
-        if (argument instanceof AcquireRequest request) {
-            return request.key();
-        } else if (argument instanceof Heartbeat heartbeat) {
-            return heartbeat.guard().key();
-        } else if (argument instanceof ReleaseRequest request) {
-            return request.key();
-        } else if (argument instanceof String key) {
-            return key;
-        }
-        return null;
+        return switch (argument) {
+            case AcquireRequest request -> request.key();
+            case Heartbeat heartbeat -> heartbeat.guard().key();
+            case ReleaseRequest request -> request.key();
+            case String key -> key;
+            case null, default -> null;
+        };
     }
 }

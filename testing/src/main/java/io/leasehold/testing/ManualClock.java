@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe: other threads may read the clock and schedule while one advances it.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 public final class ManualClock implements LeaseClock {
 
     private static final long START_WALL_MILLIS = 1_700_000_000_000L;

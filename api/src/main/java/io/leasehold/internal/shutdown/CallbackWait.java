@@ -45,7 +45,7 @@ public final class CallbackWait {
      * @param callers gives the threads that run those callbacks now; none while something else is still to be done
      */
     public static boolean await(Future<?> done, Supplier<Collection<Thread>> callers) throws InterruptedException {
-        long own = Thread.currentThread().getId();
+        long own = Thread.currentThread().threadId();
         WAITING.put(own, callers);
         try {
             while (!isDoneSoon(done)) {
@@ -79,7 +79,7 @@ public final class CallbackWait {
     }
 
     private static boolean isStuck(Thread thread) {
-        return isInExit(thread.getStackTrace()) || waitsForEver(thread.getId(), new HashSet<>());
+        return isInExit(thread.getStackTrace()) || waitsForEver(thread.threadId(), new HashSet<>());
     }
 
     private static boolean isInExit(StackTraceElement[] stack) {
@@ -90,13 +90,13 @@ public final class CallbackWait {
 
     /** Another wait that meets {@code System.exit} ends by itself, so only the owner of a lock is checked for that. */
     private static boolean waitsForEver(long thread, Set<Long> seen) {
-        if (thread == Thread.currentThread().getId()) {
+        if (thread == Thread.currentThread().threadId()) {
             return true;
         } else if (!seen.add(thread)) {
             return false;
         }
         return WAITING.getOrDefault(thread, List::of).get().stream()
-                        .anyMatch(awaited -> waitsForEver(awaited.getId(), seen))
+                        .anyMatch(awaited -> waitsForEver(awaited.threadId(), seen))
                 || ownerOfAwaitedLock(thread)
                         .filter(owner -> isInExit(owner.stack) || waitsForEver(owner.id, seen))
                         .isPresent();

@@ -19,7 +19,7 @@ public final class StandardStream extends PrintStream {
     private final String device;
 
     private StandardStream(FileDescriptor descriptor, String device) {
-        super(new FileOutputStream(descriptor), true, charset());
+        super(new FileOutputStream(descriptor), true, localeCharset());
         this.device = device;
     }
 
@@ -31,7 +31,7 @@ public final class StandardStream extends PrintStream {
         return new StandardStream(FileDescriptor.err, "/dev/stderr");
     }
 
-    private static Charset charset() {
+    private static Charset localeCharset() {
         String name = System.getProperty("native.encoding", StandardCharsets.UTF_8.name());
         Charset ofLocale = Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
         return ofLocale.equals(StandardCharsets.US_ASCII) ? StandardCharsets.UTF_8 : ofLocale;

@@ -61,8 +61,7 @@ public final class JobEnvironment {
 
     /** In which the JVM reads and writes variables. */
     private static Charset charset() {
-        String name = System.getProperty("sun.jnu.encoding", StandardCharsets.UTF_8.name());
-        return Runtime.version().feature() > 17 ? Charset.forName(name) : Charset.defaultCharset();
+        return Charset.forName(System.getProperty("sun.jnu.encoding", StandardCharsets.UTF_8.name()));
     }
 
     /** The names of the variables that COMMAND cannot get as they were: the launcher has dropped them, and the JVM cannot write their bytes. */

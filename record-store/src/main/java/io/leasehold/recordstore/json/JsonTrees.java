@@ -80,17 +80,17 @@ final class JsonTrees {
 
     /** Writes what {@link #read} has returned, or a part of it, for an error message. */
     static String toJson(Object value) {
-        if (value instanceof Map<?, ?> object) {
-            return object.entrySet().stream()
-                    .map(field -> toJson(field.getKey()) + ":" + toJson(field.getValue()))
-                    .collect(joining(",", "{", "}"));
-        } else if (value instanceof List<?> array) {
-            return array.stream().map(JsonTrees::toJson).collect(joining(",", "[", "]"));
-        } else if (value instanceof String text) {
-            return '"' + String.valueOf(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
-        } else if (value instanceof Double real && real.isInfinite()) {
-            return toJson(real.toString());
-        }
-        return value instanceof Absent absent ? absent.json : value.toString();
+        return switch (value) {
+            case Map<?, ?> object ->
+                object.entrySet().stream()
+                        .map(field -> toJson(field.getKey()) + ":" + toJson(field.getValue()))
+                        .collect(joining(",", "{", "}"));
+            case List<?> array -> array.stream().map(JsonTrees::toJson).collect(joining(",", "[", "]"));
+            case String text ->
+                '"' + String.valueOf(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+            case Double real when real.isInfinite() -> toJson(real.toString());
+            case Absent absent -> absent.json;
+            default -> value.toString();
+        };
     }
 }

@@ -5,11 +5,9 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseScheduler;
 import io.leasehold.spi.Deadline;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a {@link RequestRunner} send a call on its caller's thread, which saves two thread switches. Thread-safe.
@@ -26,9 +24,6 @@ final class CallerThreads {
 
     /** A server may answer reads at once and writes late. Without this pause, each interrupted write would cost a login there. */
     private static final Duration PAUSE_AFTER_ABORT = Duration.ofSeconds(10);
-
-    /** Null before Java 19. */
-    private static final @Nullable Method IS_VIRTUAL = findIsVirtual();
 
     private final LeaseClock clock;
     private final LeaseScheduler timers;
@@ -74,7 +69,7 @@ final class CallerThreads {
                 && lastAnswerTook.compareTo(MAX_ANSWER_TIME) <= 0
                 && timeout.compareTo(RequestRunner.MIN_SILENCE) > 0
                 && clock.nanoTime() - pausedUntilNanos >= 0
-                && !isVirtual(Thread.currentThread());
+                && !Thread.currentThread().isVirtual();
     }
 
     /**
@@ -118,21 +113,5 @@ final class CallerThreads {
             }
         }
         leaving.forEach(caller -> caller.abort.run());
-    }
-
-    private static @Nullable Method findIsVirtual() {
-        try {
-            return Thread.class.getMethod("isVirtual");
-        } catch (NoSuchMethodException e) {
-            return null;
-        }
-    }
-
-    private static boolean isVirtual(Thread thread) {
-        try {
-            return IS_VIRTUAL != null && (Boolean) IS_VIRTUAL.invoke(thread);
-        } catch (ReflectiveOperationException e) {
-            return true; // the runner's threads suit every caller
-        }
     }
 }

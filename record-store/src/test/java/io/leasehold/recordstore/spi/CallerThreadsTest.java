@@ -22,8 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 
 /** A runner whose driver can disconnect. Its requests ignore interrupts, and its server takes no cancellation before the end of a test. */
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -230,12 +228,11 @@ class CallerThreadsTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_21)
     void aVirtualThreadLeavesItsCallToTheRunner() throws Exception {
         warmUp();
         Callable<Boolean> call = () -> runsOnCaller(LONG);
         FutureTask<Boolean> task = new FutureTask<>(call);
-        Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, task);
+        Thread.startVirtualThread(task);
         assertThat(task.get()).isFalse();
     }
 }

@@ -1,6 +1,5 @@
 package io.leasehold.simulation;
 
-import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,7 +19,8 @@ import java.util.function.Consumer;
 final class VirtualTime {
 
     private static final double NANOS = 1e9;
-    private static final ThreadFactory THREADS = threads();
+    /** Virtual threads switch several times faster. */
+    private static final ThreadFactory THREADS = Thread.ofVirtual().factory();
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final Deque<Worker> idle = new ArrayDeque<>();
@@ -84,20 +84,6 @@ final class VirtualTime {
                 runEvents(this, true);
             }
             ended.release();
-        }
-    }
-
-    /** Virtual threads switch several times faster. Before Java 24, one that blocks within a monitor would stop the others. */
-    private static ThreadFactory threads() {
-        if (Runtime.version().feature() < 24) {
-            return task -> DaemonThreads.of("simulation", task);
-        }
-        try {
-            return (ThreadFactory) Class.forName("java.lang.Thread$Builder")
-                    .getMethod("factory")
-                    .invoke(Thread.class.getMethod("ofVirtual").invoke(null));
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError("there are no virtual threads", e);
         }
     }
 

@@ -439,7 +439,7 @@ final class Drill implements AutoCloseable {
         Thread[] all = new Thread[2 * Thread.activeCount()];
         return Arrays.stream(all, 0, Thread.enumerate(all))
                 .filter(thread -> !earlierThreads.contains(thread) && thread.getState() == Thread.State.RUNNABLE)
-                .map(thread -> ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId()))
+                .map(thread -> ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId()))
                 .anyMatch(state -> state != null && !state.isInNative());
     }
 

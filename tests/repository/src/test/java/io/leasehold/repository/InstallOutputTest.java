@@ -21,7 +21,7 @@ class InstallOutputTest {
     private static final Path ROOT = Path.of("../..");
     private static final String MAVEN = """
             #!/bin/sh
-            [ "$1" != -version ] || exec echo 'Apache Maven 3.9.9'
+            [ "$1" != -version ] || exec echo 'Apache Maven 3.10.3'
             printf '%s\\n' "$@" >arguments
             echo '[INFO] Building Leasehold API 1.2.3       [2/9]'
             echo 'WARNING: noise of the JVM' >&2

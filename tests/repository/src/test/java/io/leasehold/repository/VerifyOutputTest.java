@@ -17,7 +17,7 @@ class VerifyOutputTest {
 
     private static final String MAVEN = """
             #!/bin/sh
-            [ "$1" != -version ] || exec echo 'Apache Maven 3.9.9'
+            [ "$1" != -version ] || exec echo 'Apache Maven 3.10.3'
             echo '[INFO] Building Leasehold API 0.1.0-SNAPSHOT       [2/9]'
             echo 'WARNING: noise of the JVM' >&2
             """;

@@ -21,7 +21,7 @@ class VerifyResumeTest {
     private static final String MAVEN = """
             #!/bin/sh
             case $* in
-            -version) echo 'Apache Maven 3.9.9' ;;
+            -version) echo 'Apache Maven 3.10.3' ;;
             *SimulationTest*) [ -e target/broken ] || printf '[INFO] Tests run: 1, Failures: 0, Errors: 0, Skipped: 0\\n[INFO] BUILD SUCCESS\\n' ;;
             *) echo '[INFO] BUILD SUCCESS' ;;
             esac

@@ -77,12 +77,11 @@ public final class ImitatedDns {
         });
     }
 
-    /** Passes on the name or the address's bytes of each lookup. JDK 17 has no API for that. */
+    /** Passes on the name or the address's bytes of each lookup. The JDK ignores an InetAddressResolverProvider beside a hosts file. */
     private static void intercept(Consumer<Object> before) throws IOException, ReflectiveOperationException {
-        // newer JDKs make their resolver at the first lookup
+        // the JDK makes its resolver at the first lookup
         InetAddress[] unused = InetAddress.getAllByName("store.test");
-        Field field =
-                InetAddress.class.getDeclaredField(Runtime.version().feature() == 17 ? "nameService" : "resolver");
+        Field field = InetAddress.class.getDeclaredField("resolver");
         field.setAccessible(true);
         Object resolver = field.get(null);
         InvocationHandler handler = (proxy, method, arguments) -> {

@@ -104,7 +104,7 @@ record WorkerView(List<LeaseRecord> seats) {
         int remaining = count;
         if (sharing.stream().anyMatch(seat -> limitOf(seat) == Integer.MAX_VALUE)) {
             for (LeaseRecord seat : sharing.stream()
-                    .sorted(Comparator.comparing(WorkerView::limitOf))
+                    .sorted(Comparator.comparingInt(WorkerView::limitOf))
                     .toList()) {
                 if (limitOf(seat) > remaining / sharing.size()) {
                     break;

@@ -32,12 +32,12 @@ class ClassPathsTest {
     private static final String NETTY_42 = "io.netty:netty-bom:4.2.18.Final";
 
     /** It brings Netty 4.1 and SLF4J 1.7. */
-    private static final String AWS = "software.amazon.awssdk:dynamodb:2.54.15";
+    private static final String AWS = "software.amazon.awssdk:dynamodb:2.59.7";
 
-    private static final String AWS_NETTY = "software.amazon.awssdk:netty-nio-client:2.54.15";
-    private static final String AZURE = "com.azure:azure-storage-blob:12.35.0";
+    private static final String AWS_NETTY = "software.amazon.awssdk:netty-nio-client:2.59.7";
+    private static final String AZURE = "com.azure:azure-storage-blob:12.37.3";
     private static final String OLDER_HTTP_CLIENT = "org.apache.httpcomponents.client5:httpclient5:5.4.4";
-    private static final String NEWER_AWS = "software.amazon.awssdk:dynamodb:2.59.7";
+    private static final String OLDER_AWS = "software.amazon.awssdk:dynamodb:2.54.15";
     private static final String NEWER_GRPC = "io.grpc:grpc-netty:1.85.1";
     private static final String REACTIVE_MONGODB = "org.mongodb:mongodb-driver-reactivestreams:5.5.2";
     private static final String FABRIC8 = "io.fabric8:kubernetes-client:7.5.2";
@@ -46,7 +46,7 @@ class ClassPathsTest {
     private static final String JETCD_ON_VERTX_4 = "io.etcd:jetcd-core:0.8.5";
     private static final String JETCD_ON_VERTX_5 = "io.etcd:jetcd-core:0.8.7";
     private static final String SLF4J_1 = "org.slf4j:slf4j-api:1.7.36";
-    private static final String H2 = "com.h2database:h2:2.4.240";
+    private static final String H2 = "com.h2database:h2:2.5.252";
     private static final String MEMBER = "io.leasehold:leasehold-raft-member:" + System.getProperty("leasehold.version");
 
     private static final String[] ALL = {"redis", "etcd", "zookeeper", "raft", "dynamodb", "s3", "azure-blob", "kubernetes", "jdbc", "mongodb", "local", H2, MEMBER};
@@ -98,14 +98,14 @@ class ClassPathsTest {
                     bothOrders("azure-blob", AZURE, "OwnAzure"),
                     bothOrders("azure-blob", "com.azure:azure-storage-blob:12.33.0", "OwnAzure"),
                     bothOrders("dynamodb", AWS, "OwnAws"),
-                    bothOrders("s3", "software.amazon.awssdk:s3:2.54.15"),
+                    bothOrders("s3", "software.amazon.awssdk:s3:2.59.7"),
                     bothOrders("etcd", JETCD_ON_VERTX_5, "OwnJetcd"),
                     bothOrders("redis", LETTUCE_6, "OwnLettuce"),
                     bothOrders("redis", LETTUCE_7, "OwnLettuce"),
                     bothOrders("mongodb", "org.mongodb:mongodb-driver-sync:5.5.2"),
                     bothOrders("zookeeper", "org.apache.curator:curator-framework:5.7.1"),
                     bothOrders("jdbc", H2),
-                    under("software.amazon.awssdk:bom:2.59.7", bothOrders("dynamodb", NEWER_AWS, "OwnAws")),
+                    under("software.amazon.awssdk:bom:2.54.15", bothOrders("dynamodb", OLDER_AWS, "OwnAws")),
                     under("org.mongodb:mongodb-driver-bom:5.5.2", bothOrders("mongodb", REACTIVE_MONGODB)),
                     under("com.fasterxml.jackson:jackson-bom:2.20.1", bothOrders("kubernetes", FABRIC8)),
                     under("io.grpc:grpc-bom:1.85.1", bothOrders("raft", NEWER_GRPC)))
@@ -114,10 +114,10 @@ class ClassPathsTest {
 
     /** Each side has jars of a family that the other lacks, so only a BOM could give them one version. They work, or the error names that BOM. */
     private static final List<Application> WITHOUT_THE_VENDORS_BOM = Stream.of(
-                    bothOrders("dynamodb", NEWER_AWS, "OwnAws"),
+                    bothOrders("dynamodb", OLDER_AWS, "OwnAws"),
                     bothOrders("dynamodb", "software.amazon.awssdk:dynamodb:2.36.2", "OwnAws")
                             .map(application -> application.refusing("dynamodb", "import software.amazon.awssdk:bom")),
-                    bothOrders("s3", "software.amazon.awssdk:s3:2.59.7"),
+                    bothOrders("s3", "software.amazon.awssdk:s3:2.54.15"),
                     bothOrders("mongodb", REACTIVE_MONGODB)
                             .map(application -> application.refusing("mongodb", "import org.mongodb:mongodb-driver-bom")),
                     bothOrders("zookeeper", "org.apache.curator:curator-recipes:5.7.1"),

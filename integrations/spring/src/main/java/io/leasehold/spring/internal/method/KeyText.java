@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Calendar;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Date;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -163,7 +164,7 @@ final class KeyText {
         } else if (value instanceof Map<?, ?> map) {
             return isOfJdk(map) ? partsOf(map.entrySet()) : List.of();
         } else if (value instanceof Collection<?> elements) {
-            return isOfJdk(elements) ? new ArrayList<>(elements) : List.of();
+            return isOfJdk(elements) ? Arrays.asList(elements.toArray()) : List.of();
         }
         List<@Nullable Object> fields = new ArrayList<>();
         ReflectionUtils.doWithFields(
@@ -172,6 +173,6 @@ final class KeyText {
                 field -> !Modifier.isStatic(field.getModifiers())
                         && !field.getName().contains("$")
                         && field.trySetAccessible());
-        return fields;
+        return Collections.unmodifiableList(fields);
     }
 }

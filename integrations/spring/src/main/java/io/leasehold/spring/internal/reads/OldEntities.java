@@ -41,6 +41,7 @@ import org.springframework.util.ClassUtils;
  * <p>It knows an entity by Hibernate's copy of its row. That array is equal only to itself, and a write or a refresh replaces it.
  */
 @NullMarked
+@SuppressWarnings("UndefinedEquals") // why: the identity of an array is the key
 final class OldEntities implements PreInsertEventListener, PreUpdateEventListener {
 
     /** The mark of each lease that has met an entity or a snapshot. */

@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
  * Proposes the expiry of each record whose TTL has passed, while this member leads. A new leader restarts all TTLs. So a change of the leader
  * delays an expiry, and never brings it forward.
  */
+@SuppressWarnings("ReferenceEquality") // why: it asks for the same object
 public final class Expiries implements AutoCloseable, RecordTable.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(Expiries.class);

@@ -82,7 +82,7 @@ public final class HealthServer extends SimpleChannelInboundHandler<FullHttpRequ
                 .group(thread)
                 .channel(NioServerSocketChannel.class)
                 .childHandler(new ChannelInitializer<>() {
-                    /** A request that is not finished holds no thread, and its connection is closed soon. */
+                    // A request that is not finished holds no thread, and its connection is closed soon.
                     @Override
                     protected void initChannel(Channel connection) {
                         connection
