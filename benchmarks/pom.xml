@@ -32,11 +32,14 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <groupId>tools.jackson</groupId>
-        <artifactId>jackson-bom</artifactId>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
         <version>${jackson-3.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson-3.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

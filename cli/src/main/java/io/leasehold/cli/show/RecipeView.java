@@ -33,7 +33,7 @@ public record RecipeView(RecipeStatus status, String state, String stateInJson) 
     }
 
     private static String mostUrgent(Stream<String> states) {
-        return states.min(Comparator.comparing(RecordView.STATES::indexOf)).orElseThrow();
+        return states.min(Comparator.comparingInt(RecordView.STATES::indexOf)).orElseThrow();
     }
 
     /**
