@@ -102,7 +102,7 @@ record Sampler(String suite, boolean quick, Consumer<String> onUnstable) {
         }
         List<String> names = contenders.stream().map(Contender::name).toList();
         return figures.values().stream()
-                .sorted(Comparator.comparing(figure -> names.indexOf(figure.subject())))
+                .sorted(Comparator.comparingInt(figure -> names.indexOf(figure.subject())))
                 .toList();
     }
 

@@ -40,7 +40,7 @@ public final class RecipeSearch {
         List<RecipeView> found = new ArrayList<>();
         if (RecipeKey.parse(key).isPresent()
                 || key.getBytes(StandardCharsets.UTF_8).length > RecipeKey.MAX_NAME_BYTES) {
-            return found;
+            return List.copyOf(found);
         }
         try {
             for (Kind kind : Kind.values()) {
@@ -54,7 +54,7 @@ public final class RecipeSearch {
         } catch (LeaseException | UnsupportedOperationException e) {
             LOG.debug("the recipes of '{}' cannot be read", key, e);
         }
-        return found;
+        return List.copyOf(found);
     }
 
     private static List<RecipeKey> likelyKeys(String name, Kind kind) {
