@@ -184,8 +184,9 @@ public interface WriteLeaseProvider extends LeaseProvider {
 
     /**
      * Asks to be notified when the turn of an attempt has come that this provider has put into the queue of a key. As
-     * {@link #watch}, but a back end that can notify a single waiter leaves out everything else. The default is
-     * {@link #watchFree}.
+     * {@link #watch}, but a back end that can notify a single waiter leaves out everything else. It then names a
+     * {@linkplain LeaseRecord.Waiter#mailbox() mailbox} in the attempt's place, so that the first waiter watches the heartbeats
+     * separately. The default is {@link #watchFree}.
      *
      * @param mayBeMyTurn called on any thread; short and does not block
      */

@@ -37,8 +37,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JsonMappingException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.introspect.Annotated;
@@ -100,7 +100,7 @@ class PackagingTest {
         assertThat(read(manifests)).hasSize(KINDS.size());
         for (String field : List.of("topologyKey", "runAsNonRoot", "containerPort", "maxUnavailable", "podSelector")) {
             assertThatThrownBy(() -> read(manifests.replace(field, field + "s")))
-                    .isInstanceOf(JsonMappingException.class)
+                    .isInstanceOf(DatabindException.class)
                     .hasMessageContaining(field + "s");
         }
     }

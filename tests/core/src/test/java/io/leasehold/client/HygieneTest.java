@@ -44,13 +44,16 @@ class HygieneTest {
         Set<Thread> before = engineThreads();
         ScriptedProvider provider = new ScriptedProvider(LeaseClock.system());
         List<LeaseEvent> events = new ArrayList<>();
-        LeaseClient client =
-                LeaseClient.builder().provider(provider).listener(events::add).open();
+        LeaseClient client = new EngineBuilder()
+                .shareHeartbeatsFrom(1)
+                .provider(provider)
+                .listener(events::add)
+                .open();
         LeaseClient other = LeaseClient.builder().provider(provider).open();
         Lease held = client.acquire("a");
         CompletableFuture<Lease> waiting = other.acquireAsync("a", Duration.ofHours(1));
         other.watch("a", record -> {});
-        // the reader's, and those of the first waiter: its mailbox and the holder's heartbeats
+        // the reader's, and those of the first waiter: its turn and the heartbeats of the holder's session
         Awaitility.await().until(() -> provider.openWatches() == 3);
         assertThat(engineThreads()).anyMatch(thread -> !before.contains(thread));
         other.close();
