@@ -115,7 +115,8 @@
     <spring.version>6.2.19</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <zookeeper.version>3.10.0</zookeeper.version>
+    <!-- The client of 3.10.0 cannot remove a watch below a chroot, and does not bring the Netty that TLS needs. -->
+    <zookeeper.version>3.9.7</zookeeper.version>
 
     <!-- Test time, and run time of the kit. JUnit 5, because a kit built on 5 also runs under 6, not the reverse. -->
     <assertj.version>3.27.7</assertj.version>
@@ -128,7 +129,8 @@
     <!-- That of kubernetes-client. -->
     <jackson-3.version>3.2.3</jackson-3.version>
     <hikaricp.version>7.1.0</hikaricp.version>
-    <mariadb.version>4.0.0</mariadb.version>
+    <!-- That of the command, too. Version 4 demands verified TLS by default, so it refuses the URIs of jobs that have none. -->
+    <mariadb.version>3.5.11</mariadb.version>
     <!-- Annotations in the classes of ZooKeeper's client, of which javac warns where they are missing. -->
     <spotbugs.version>4.10.5</spotbugs.version>
     <!-- What a ZooKeeper server needs besides the client. -->

@@ -25,7 +25,7 @@
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-      <version>3.10.0</version>
+      <version>3.9.7</version>
       <exclusions>
         <exclusion>
           <groupId>io.netty</groupId>

@@ -66,7 +66,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
         AtomicBoolean hasTried = new AtomicBoolean();
         Answer answer = Retries.within(deadline.left(), failure -> !isUntrusted(failure), left -> {
             try {
-                // The first heartbeat shall find its connection open. But over HTTP/2, Java 17 drops the answer 401.
+                // The first heartbeat shall find its connection open. Further tries go as calls do, over HTTP/1.1.
                 RequestRunner<Client> runner = hasTried.getAndSet(true) ? server.calls : server.heartbeats;
                 Answer first =
                         server.send(runner, Request.get(pathOf(LeaseAdmin.CLEANUP)), within(left.dividedBy(addresses)));

@@ -23,7 +23,7 @@ public record OpenResources(Set<Thread> threads, int files, int timers) {
 
     private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
-    /** The JVM runs virtual threads on these; a class of the JDK that older versions do not have. */
+    /** The JVM runs virtual threads on these. The JDK does not export the class. */
     private static final String CARRIER = "jdk.internal.misc.CarrierThread";
 
     /** Threads of the JVM, of its shared pool, of JUnit and of the TCK come and go as they like. */
