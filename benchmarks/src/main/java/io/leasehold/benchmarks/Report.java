@@ -107,7 +107,7 @@ record Report(Map<Path, String> pages) {
             }
         }
         List<String> order = Suites.ALL.stream().map(Suites.Suite::name).toList();
-        runs.sort(Comparator.comparing(run -> order.indexOf(run.provider())));
+        runs.sort(Comparator.comparingInt(run -> order.indexOf(run.provider())));
         return runs;
     }
 
@@ -227,7 +227,7 @@ record Report(Map<Path, String> pages) {
                 .distinct()
                 .toList();
         Map<String, List<Figure>> works = run.figures().stream()
-                .sorted(Comparator.comparing(
+                .sorted(Comparator.comparingInt(
                         figure -> COMPARED.contains(figure.work()) ? COMPARED.indexOf(figure.work()) : COMPARED.size()))
                 .collect(Collectors.groupingBy(Figure::work, LinkedHashMap::new, Collectors.toList()));
         List<List<String>> rows = new ArrayList<>();

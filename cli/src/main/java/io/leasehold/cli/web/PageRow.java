@@ -114,8 +114,8 @@ record PageRow(
                 Comparator.comparing((PageRow row) -> !row.state().equals("held"))
                         .thenComparing(row -> row.heldSince().orElse(Instant.MAX));
             case "left" -> Comparator.comparing(PageRow::until);
-            case "waiters" -> Comparator.comparing(row -> -row.waiting());
-            default -> Comparator.comparing(row -> RecordView.STATES.indexOf(row.state()));
+            case "waiters" -> Comparator.comparingInt(row -> -row.waiting());
+            default -> Comparator.comparingInt(row -> RecordView.STATES.indexOf(row.state()));
         };
         return chosen.thenComparing(newest).thenComparing(PageRow::key);
     }
