@@ -90,10 +90,10 @@
     <reactor.version>3.9.1</reactor.version>
     <caffeine.version>3.3.1</caffeine.version>
     <curator.version>5.9.0</curator.version>
-    <!-- The last that asks for Netty 4.1. A later one would mix 4.2 with the 4.1 of Lettuce and ZooKeeper. -->
-    <grpc.version>1.82.4</grpc.version>
+    <!-- That of jetcd. From 1.83 on, gRPC would mix Netty 4.2 with the 4.1 of Lettuce and ZooKeeper. -->
+    <grpc.version>1.82.0</grpc.version>
     <!-- That of jetcd: newer ones read its generated code, but older ones do not read ours. -->
-    <protobuf.version>3.25.9</protobuf.version>
+    <protobuf.version>3.25.8</protobuf.version>
     <jackson.version>2.23.1</jackson.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -125,9 +125,8 @@
     <junit.version>5.14.5</junit.version>
     <!-- That of the oldest Spring Boot. -->
     <spring-data-mongodb.version>4.5.13</spring-data-mongodb.version>
-    <kubernetes-client.version>8.0.0</kubernetes-client.version>
-    <!-- That of kubernetes-client. -->
-    <jackson-3.version>3.2.3</jackson-3.version>
+    <!-- Version 8 would displace the Jackson 3 that jetcd brings, also in the command. -->
+    <kubernetes-client.version>7.9.1</kubernetes-client.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <!-- That of the command, too. Version 4 demands verified TLS by default, so it refuses the URIs of jobs that have none. -->
     <mariadb.version>3.5.11</mariadb.version>
@@ -296,10 +295,11 @@
         <artifactId>grpc-util</artifactId>
         <version>${grpc.version}</version>
       </dependency>
+      <!-- That of jetcd. -->
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.8.0-jre</version>
+        <version>33.6.0-jre</version>
       </dependency>
       <dependency>
         <groupId>io.etcd</groupId>
@@ -350,7 +350,7 @@
       <dependency>
         <groupId>com.microsoft.azure</groupId>
         <artifactId>msal4j</artifactId>
-        <version>1.26.1</version>
+        <version>1.26.0</version>
       </dependency>
       <dependency>
         <groupId>net.java.dev.jna</groupId>
@@ -507,15 +507,9 @@
         <exclusions>
           <exclusion>
             <groupId>io.fabric8</groupId>
-            <artifactId>kubernetes-httpclient-vertx-5</artifactId>
+            <artifactId>kubernetes-httpclient-vertx</artifactId>
           </exclusion>
         </exclusions>
-      </dependency>
-      <!-- The libraries below kubernetes-client ask for two versions. -->
-      <dependency>
-        <groupId>org.snakeyaml</groupId>
-        <artifactId>snakeyaml-engine</artifactId>
-        <version>3.1.1</version>
       </dependency>
       <dependency>
         <groupId>io.fabric8</groupId>

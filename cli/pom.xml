@@ -154,9 +154,8 @@
     </dependency>
     <!-- For the Kubernetes manifests. -->
     <dependency>
-      <groupId>tools.jackson.dataformat</groupId>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
-      <version>${jackson-3.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

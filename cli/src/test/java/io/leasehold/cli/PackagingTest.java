@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
@@ -37,13 +42,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.DatabindException;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.cfg.MapperConfig;
-import tools.jackson.databind.introspect.Annotated;
-import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
-import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** What starts members in production: the systemd unit and the Kubernetes manifests. */
 @Tag("servers")
@@ -60,11 +58,9 @@ class PackagingTest {
 
     /** The classes of the client keep fields that they do not know. Here, such a field is an error. */
     private static final YAMLMapper STRICT = YAMLMapper.builder()
-            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .annotationIntrospector(new JacksonAnnotationIntrospector() {
                 @Override
-                public Boolean hasAnySetter(MapperConfig<?> config, Annotated member) {
+                public Boolean hasAnySetter(Annotated member) {
                     return false;
                 }
             })
@@ -84,7 +80,7 @@ class PackagingTest {
         List<HasMetadata> all = new ArrayList<>();
         for (JsonNode one :
                 STRICT.readerFor(JsonNode.class).<JsonNode>readValues(manifests).readAll()) {
-            all.add(STRICT.treeToValue(one, KINDS.get(one.path("kind").asString())));
+            all.add(STRICT.treeToValue(one, KINDS.get(one.path("kind").asText())));
         }
         return all;
     }
@@ -100,7 +96,7 @@ class PackagingTest {
         assertThat(read(manifests)).hasSize(KINDS.size());
         for (String field : List.of("topologyKey", "runAsNonRoot", "containerPort", "maxUnavailable", "podSelector")) {
             assertThatThrownBy(() -> read(manifests.replace(field, field + "s")))
-                    .isInstanceOf(DatabindException.class)
+                    .isInstanceOf(JsonMappingException.class)
                     .hasMessageContaining(field + "s");
         }
     }
