@@ -125,8 +125,9 @@
     <junit.version>5.14.5</junit.version>
     <!-- That of the oldest Spring Boot. -->
     <spring-data-mongodb.version>4.5.13</spring-data-mongodb.version>
-    <!-- Version 8 would displace the Jackson 3 that jetcd brings, also in the command. -->
-    <kubernetes-client.version>7.9.1</kubernetes-client.version>
+    <kubernetes-client.version>8.0.0</kubernetes-client.version>
+    <!-- That of kubernetes-client. -->
+    <jackson-3.version>3.2.3</jackson-3.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <!-- That of the command, too. Version 4 demands verified TLS by default, so it refuses the URIs of jobs that have none. -->
     <mariadb.version>3.5.11</mariadb.version>
@@ -507,9 +508,15 @@
         <exclusions>
           <exclusion>
             <groupId>io.fabric8</groupId>
-            <artifactId>kubernetes-httpclient-vertx</artifactId>
+            <artifactId>kubernetes-httpclient-vertx-5</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <!-- The libraries below kubernetes-client ask for two versions. -->
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>3.1.1</version>
       </dependency>
       <dependency>
         <groupId>io.fabric8</groupId>

@@ -28,6 +28,22 @@
     <redisson.version>4.9.0</redisson.version>
   </properties>
 
+  <!-- Fabric8 and Vert.x ask for different versions. -->
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
+        <version>${jackson-3.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson-3.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>io.leasehold</groupId>
@@ -132,11 +148,6 @@
       <artifactId>redisson</artifactId>
       <version>${redisson.version}</version>
       <exclusions>
-        <!-- Of another version than Fabric8's; only configuration files need it. -->
-        <exclusion>
-          <groupId>org.yaml</groupId>
-          <artifactId>snakeyaml</artifactId>
-        </exclusion>
         <!-- Lettuce brings a later one. -->
         <exclusion>
           <groupId>io.projectreactor</groupId>

@@ -154,8 +154,9 @@
     </dependency>
     <!-- For the Kubernetes manifests. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
+      <version>${jackson-3.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -33,6 +33,11 @@
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
       <exclusions>
+        <!-- Vert.x works without it, and Spring would prefer it to the application's Jackson 2. -->
+        <exclusion>
+          <groupId>tools.jackson.core</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
         <exclusion>
           <groupId>io.netty</groupId>
           <artifactId>*</artifactId>

@@ -51,6 +51,11 @@
       <artifactId>leasehold-tests-servers</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-yaml</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- The elector from which applications switch. -->
     <dependency>
       <groupId>io.fabric8</groupId>

@@ -4,11 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
@@ -42,6 +37,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** What starts members in production: the systemd unit and the Kubernetes manifests. */
 @Tag("servers")
@@ -58,9 +60,11 @@ class PackagingTest {
 
     /** The classes of the client keep fields that they do not know. Here, such a field is an error. */
     private static final YAMLMapper STRICT = YAMLMapper.builder()
+            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .annotationIntrospector(new JacksonAnnotationIntrospector() {
                 @Override
-                public Boolean hasAnySetter(Annotated member) {
+                public Boolean hasAnySetter(MapperConfig<?> config, Annotated member) {
                     return false;
                 }
             })
@@ -80,7 +84,7 @@ class PackagingTest {
         List<HasMetadata> all = new ArrayList<>();
         for (JsonNode one :
                 STRICT.readerFor(JsonNode.class).<JsonNode>readValues(manifests).readAll()) {
-            all.add(STRICT.treeToValue(one, KINDS.get(one.path("kind").asText())));
+            all.add(STRICT.treeToValue(one, KINDS.get(one.path("kind").asString())));
         }
         return all;
     }
@@ -96,7 +100,7 @@ class PackagingTest {
         assertThat(read(manifests)).hasSize(KINDS.size());
         for (String field : List.of("topologyKey", "runAsNonRoot", "containerPort", "maxUnavailable", "podSelector")) {
             assertThatThrownBy(() -> read(manifests.replace(field, field + "s")))
-                    .isInstanceOf(JsonMappingException.class)
+                    .isInstanceOf(DatabindException.class)
                     .hasMessageContaining(field + "s");
         }
     }

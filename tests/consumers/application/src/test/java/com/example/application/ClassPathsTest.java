@@ -36,6 +36,7 @@ class ClassPathsTest {
 
     private static final String AWS_NETTY = "software.amazon.awssdk:netty-nio-client:2.59.7";
     private static final String AZURE = "com.azure:azure-storage-blob:12.37.3";
+    private static final String AZURE_ON_NETTY_41 = "com.azure:azure-storage-blob:12.35.0";
     private static final String OLDER_HTTP_CLIENT = "org.apache.httpcomponents.client5:httpclient5:5.4.4";
     private static final String OLDER_AWS = "software.amazon.awssdk:dynamodb:2.54.15";
     private static final String NEWER_GRPC = "io.grpc:grpc-netty:1.85.1";
@@ -73,7 +74,8 @@ class ClassPathsTest {
             app(Project.of("aws-netty-first", AWS_NETTY, AWS, "etcd", "redis"), "netty-common-4.1").with("OwnAws"),
             app(Project.of("azure-first", "azure-blob", "etcd", "redis", "zookeeper", "raft"), "netty-common-4.2"),
             app(Project.of("azure-last", LETTUCE_6, "redis", "raft", "azure-blob"), "netty-common-4.1", "reactor-core-3.6"),
-            app(Project.of("own-azure", "azure-blob", "redis", AZURE), "azure-core-http-netty").with("OwnAzure"),
+            app(Project.of("own-azure", "azure-blob", "redis", AZURE_ON_NETTY_41), "azure-core-http-netty").with("OwnAzure"),
+            app(Project.of("own-azure-netty-4.2", "azure-blob", "redis", AZURE).under(NETTY_42), "azure-core-http-netty").with("OwnAzure"),
             app(Project.of("azure-own-http-client", "azure-blob", OLDER_HTTP_CLIENT), "httpclient5-5.4", "httpcore5-5.3", "httpcore5-h2-5.3"),
             app(Project.of("redis-first", "redis", "zookeeper", "raft"), "netty-common-4.1"),
             app(Project.of("raft-first", "raft", "zookeeper", "redis"), "netty-common-4.1"),
@@ -196,6 +198,14 @@ class ClassPathsTest {
         Project project = Project.of("azure-alone", "azure-blob");
         Project.build(List.of(project));
         assertThat(project.resolved()).contains("leasehold-provider-azure-blob").doesNotContain("httpclient5", "httpcore5");
+    }
+
+    /** Vert.x would bring it, and Spring would choose it for the application's own JSON. */
+    @Test
+    void theEtcdProviderBringsNoJackson3() throws Exception {
+        Project project = Project.of("etcd-alone", "etcd");
+        Project.build(List.of(project));
+        assertThat(project.resolved()).contains("vertx-core").doesNotContain("tools/jackson");
     }
 
     private static void check(Application application) throws Exception {

@@ -24,11 +24,15 @@ final class Families {
 
     /** Compares the first two numbers of the versions. */
     static Map<String, Set<String>> splitIn(String classPath) {
+        // Jackson 3 shares the annotations. Of Jackson 2, only databind uses them
+        String counted = classPath.contains("com/fasterxml/jackson/core/jackson-databind")
+                ? classPath
+                : classPath.replace("com/fasterxml/jackson/core/jackson-annotations", "");
         Map<String, Set<String>> split = new TreeMap<>();
         FAMILIES.forEach((family, directory) -> split.put(
                 family,
                 Pattern.compile(directory + "/(\\d+\\.\\d+)")
-                        .matcher(classPath)
+                        .matcher(counted)
                         .results()
                         .map(jar -> jar.group(1))
                         .collect(Collectors.toSet())));
