@@ -21,7 +21,7 @@ import io.leasehold.spi.WriteLeaseProvider.SharedHeartbeat;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -57,8 +57,9 @@ final class KeepAlive {
     private final int shareFrom; // from how many on leases share their heartbeats, if the provider can do that
     private final Semaphore listeners = new Semaphore(ClientThreads.LISTENING_THREADS);
 
+    /** Ordered, because the hashes of the keys differ between runs, and a seed of the simulation has to repeat. */
     @GuardedBy("groups")
-    private final Map<SharedHeartbeat, Group> groups = new HashMap<>();
+    private final Map<SharedHeartbeat, Group> groups = new LinkedHashMap<>();
 
     KeepAlive(
             ProviderConnection provider,

@@ -160,6 +160,17 @@ class SimulationTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void soDoRunsInWhichAClientRepairsSeveralSessions() {
+        long seed = 1913;
+        Map<String, Long> first = World.of(seed, List.of(Builds.TODAY)).play().counts;
+        assertThat(first).containsKeys("broken connections", "writes of sessions");
+        for (int run = 0; run < 3; run++) {
+            assertThat(World.of(seed, List.of(Builds.TODAY)).play().counts).isEqualTo(first);
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void eachMutantFitsTheCode(Mutant mutant) throws IOException {
