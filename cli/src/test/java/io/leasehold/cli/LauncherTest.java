@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.leasehold.servers.EtcdLauncher;
 import io.leasehold.servers.FailureLogs;
+import io.leasehold.servers.RunningServer;
 import io.leasehold.servers.ThirdPartyLocks;
 import java.io.File;
 import java.io.IOException;
@@ -106,20 +108,21 @@ class LauncherTest {
                 """)).isEqualTo("LEASEHOLD_CLASSPATH\nk\ndoes not offer minimum holds\n");
     }
 
-    /** The JVM would warn of Netty's native library. The checkout counts as built. */
+    /** Cron mails whatever a job prints. The JVM would warn of native libraries and {@code sun.misc.Unsafe}. The checkout counts as built. */
     @Test
-    void theLauncherOfACheckoutAllowsNativeAccess() throws Exception {
-        assertThat(bash("""
-                        source='%s'
-                        mkdir -p checkout/{.leasehold-build,build,packaging,cli,provider-raft/client} && cd checkout
-                        for file in leasehold build/maven.sh packaging/environment.sh; do cp "$source/$file" "$file"; done
-                        touch pom.xml {cli,provider-raft/client}/pom.xml
-                        export JAVA_HOME=$HOME/runtime
-                        printf '%%s\\n' "$JAVA_HOME/bin/java" "$HOME/lib/leasehold.jar" >.leasehold-build/current
-                        sh -x leasehold exec k -- echo ran 2>trace
-                        grep '^+ exec .*bin/java' trace | grep -o 'enable-native-access=[A-Z-]*'
-                        """.formatted(Path.of("..").toAbsolutePath())))
-                .isEqualTo("ran\nenable-native-access=ALL-UNNAMED\n");
+    void theLauncherOfACheckoutAddsNothingToTheJobsOutput() throws Exception {
+        try (RunningServer etcd = new EtcdLauncher(directory.resolve("etcd")).start()) {
+            assertThat(bash("""
+                            source='%s'
+                            mkdir -p checkout/{.leasehold-build,build,packaging,cli,provider-raft/client} && cd checkout
+                            for file in leasehold build/maven.sh packaging/environment.sh; do cp "$source/$file" "$file"; done
+                            touch pom.xml {cli,provider-raft/client}/pom.xml
+                            export JAVA_HOME=$HOME/runtime
+                            printf '%%s\\n' "$JAVA_HOME/bin/java" "$HOME/lib/leasehold.jar" >.leasehold-build/current
+                            sh leasehold exec --provider '%s' k -- echo ran
+                            """.formatted(Path.of("..").toAbsolutePath(), etcd.uri())))
+                    .isEqualTo("ran\n");
+        }
     }
 
     /** The shell's trace shows how much of the file the launcher has read. */
