@@ -22,6 +22,10 @@ public final class RunningCommand implements AutoCloseable {
                     ? List.of("env", "--default-signal=TERM,INT,HUP,USR1,USR2")
                     : List.of();
 
+    /** The launchers allow this too. Otherwise the JVM would write its warnings among the command's messages. */
+    private static final List<String> ACCESS_OF_DRIVERS =
+            List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
+
     private final Process process;
     private final Path out;
     private final Path err;
@@ -39,7 +43,7 @@ public final class RunningCommand implements AutoCloseable {
 
     /** The same with the jars of another build. */
     public static List<String> commandLineOf(String classPath, String... args) {
-        return commandLineOf(List.of(), classPath, args);
+        return commandLineOf(ACCESS_OF_DRIVERS, classPath, args);
     }
 
     static List<String> commandLineOf(List<String> jvmOptions, String classPath, String... args) {
