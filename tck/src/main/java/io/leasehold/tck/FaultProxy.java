@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -158,7 +159,7 @@ public final class FaultProxy implements AutoCloseable {
         delays.put(direction, new Delay(least, most));
     }
 
-    /** Delays the requests that match, until {@link #heal()}. What follows one on its connection waits behind it, except in HTTP/2, whose server would answer that first. */
+    /** Delays the requests that match, until {@link #heal()}. What follows one on its connection waits behind it, except in HTTP/2, whose server would answer that first. There only the rest of its body waits. */
     synchronized void delayRequests(Predicate<byte[]> request, Duration delay) {
         nanosOfRequest = message -> request.test(message) ? delay.toNanos() : 0;
     }
@@ -293,6 +294,10 @@ public final class FaultProxy implements AutoCloseable {
         private final Socket behind = new Socket();
         private final List<Thread> threads = new CopyOnWriteArrayList<>();
         private final AtomicInteger openDirections = new AtomicInteger(Direction.values().length);
+
+        /** For each HTTP/2 stream with a delayed body: opens when its last part so far has passed. */
+        private final Map<Integer, CountDownLatch> lateStreams = new ConcurrentHashMap<>();
+
         private volatile boolean isReset;
         private volatile boolean isSilent;
         private volatile boolean isHttp2;
@@ -374,18 +379,33 @@ public final class FaultProxy implements AutoCloseable {
             if (Http2Frames.beginsConnection(message)) {
                 isHttp2 = true;
             }
-            Optional<Http2Frames> frames = isHttp2 && ownDelay > 0 ? Http2Frames.of(message) : Optional.empty();
+            Optional<Http2Frames> frames = isHttp2 && direction == Direction.TO_SERVER
+                    ? Http2Frames.of(message, stream -> ownDelay > 0 || lateStreams.containsKey(stream))
+                            .filter(split -> ownDelay > 0 || !split.lateBodies.isEmpty())
+                    : Optional.empty();
             if (frames.isPresent()) {
                 long due = System.nanoTime() + ownDelay;
                 write(direction, frames.get().others.toByteArray(), to);
-                start(direction, () -> {
-                    sleepUntil(due);
-                    write(direction, frames.get().bodies.toByteArray(), to);
-                });
+                frames.get().lateBodies.forEach((stream, body) -> passLate(stream, body.toByteArray(), due));
             } else {
                 arrivals.awaitAge(delay(direction) + ownDelay);
                 write(direction, message, to);
             }
+        }
+
+        /** A client may send the end of a stream in a packet of its own, which must not overtake the body. */
+        private void passLate(int stream, byte[] body, long due) {
+            CountDownLatch passed = new CountDownLatch(1);
+            CountDownLatch before = lateStreams.put(stream, passed);
+            start(Direction.TO_SERVER, () -> {
+                sleepUntil(due);
+                if (before != null) {
+                    before.await();
+                }
+                write(Direction.TO_SERVER, body, behind);
+                passed.countDown();
+                lateStreams.remove(stream, passed);
+            });
         }
 
         private void write(Direction direction, byte[] message, Socket to) throws IOException, InterruptedException {

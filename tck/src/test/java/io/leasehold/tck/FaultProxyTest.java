@@ -247,6 +247,36 @@ class FaultProxyTest {
         }
     }
 
+    /** gRPC ends a request with an empty frame, and refuses a request whose end comes before its body. */
+    @Test
+    void anHttp2StreamKeepsItsOrderWhileOthersPassItsLateBody() throws IOException {
+        String preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+        String body = dataFrame(1, "slow");
+        String end = dataFrame(1, "");
+        String first = dataFrame(3, "first");
+        String second = dataFrame(5, "second");
+        String headers = "\0\0\0\1\4\0\0\0\1";
+        try (FaultProxy http2 = FaultProxy.to(new InetSocketAddress(server.getInetAddress(), server.getLocalPort()));
+                Socket socket =
+                        new Socket(http2.address().getAddress(), http2.address().getPort())) {
+            socket.setSoTimeout((int) SOON.toMillis());
+            http2.delayRequests(
+                    request -> new String(request, StandardCharsets.US_ASCII).contains("slow"), Duration.ofSeconds(2));
+            send(socket, preface);
+            assertThat(receive(socket, preface.length())).isEqualTo(preface);
+            send(socket, headers + body);
+            assertThat(receive(socket, headers.length())).isEqualTo(headers);
+
+            send(socket, first + end + second);
+            String expected = first + second + body + end;
+            assertThat(receive(socket, expected.length())).isEqualTo(expected);
+        }
+    }
+
+    private static String dataFrame(int stream, String data) {
+        return "\0\0" + (char) data.length() + "\0\0\0\0\0" + (char) stream + data;
+    }
+
     @Test
     void refusesADelayThatIsNone() {
         assertThatThrownBy(() -> proxy.delay(Direction.TO_CLIENT, Duration.ofMillis(2), Duration.ofMillis(1)))
