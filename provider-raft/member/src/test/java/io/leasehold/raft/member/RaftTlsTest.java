@@ -51,13 +51,15 @@ class RaftTlsTest {
         return Map.of("tls", "on", "tls-ca", certificates.authority().toString(), "tls-cert", own, "tls-key", own);
     }
 
-    /** A group forms only with all its members. */
+    /** A group forms only with all its members, and one that has missed the first election needs both others to enlist. */
     @BeforeEach
     void keepTwoOfThree() throws Exception {
         start(0, trusted);
         start(1, trusted);
         try (RaftLeaseNode third = start(2, trusted)) {
-            third.awaitReady(PATIENCE);
+            for (RaftLeaseNode node : nodes) {
+                node.awaitReady(PATIENCE);
+            }
             nodes.remove(third);
         }
         nodes.get(0).awaitReady(PATIENCE);
