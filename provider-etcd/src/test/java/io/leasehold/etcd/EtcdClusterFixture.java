@@ -8,7 +8,6 @@ import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.LeaseProviderFixture;
 import io.leasehold.tck.ServerProcess;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -43,11 +42,6 @@ final class EtcdClusterFixture implements LeaseProviderFixture {
     @Override
     public KitTime time() {
         return time;
-    }
-
-    @Override
-    public Duration ttl() {
-        return Duration.ofSeconds(1);
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.KitTime;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcessFixture;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,12 +51,6 @@ final class EtcdFixture implements ServerProcessFixture {
     @Override
     public KitTime time() {
         return time;
-    }
-
-    /** While etcd stands still each call takes its whole timeout, a share of the ttl, of real time. */
-    @Override
-    public Duration ttl() {
-        return Duration.ofSeconds(1);
     }
 
     @Override
