@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,8 +71,9 @@ class Baseline {
         FileSystemUtils.deleteRecursively(saved);
         Files.createDirectories(saved.resolve("history"));
         try (Store store = Store.named(name, work, release)) {
-            String uri = store.start() + (name.equals("zookeeper") ? "?forget-keys=on" : "");
-            play(release, "clean", uri, saved);
+            String uri = store instanceof LossyStore lossy ? startWithEpochNote(release, lossy, work) : store.start();
+            // MinIO cannot delete safely, which a client finds out only at its first deletion
+            play(release, "clean", name.equals("s3") ? uri + "&forget-keys=off" : uri, saved);
             store.checkpoint();
             play(release, "crash", uri, saved);
             Files.writeString(
@@ -101,6 +104,22 @@ class Baseline {
                 GateScenario.PRUNED + ".lock")) {
             FileSystemUtils.deleteRecursively(saved.resolve(scratch));
         }
+    }
+
+    /** Restarts the server under a client of the release, which then leaves the note. */
+    private String startWithEpochNote(Build release, LossyStore store, Path work) throws Exception {
+        String uri = store.startLossy();
+        FutureTask<Void> client = new FutureTask<>(() -> {
+            play(release, "restart", uri, work);
+            return null;
+        });
+        Thread.startVirtualThread(client);
+        Awaitility.await()
+                .atMost(Scenario.TIMEOUT)
+                .until(() -> client.isDone() || Files.exists(work.resolve(Scenario.CONNECTED)));
+        store.restart();
+        client.get();
+        return uri;
     }
 
     /** The release's command comes first, with the drivers that it was released with. The rest adds its integrations, Spring and the scenario. */

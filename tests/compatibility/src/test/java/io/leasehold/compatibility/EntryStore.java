@@ -20,7 +20,7 @@ import java.util.TreeMap;
 /** A server of named values. They are saved as {@code entries.jsonl}, in the order of their names. */
 abstract class EntryStore implements Store {
 
-    private static final String FILE = "entries.jsonl";
+    static final String FILE = "entries.jsonl";
     private static final ObjectMapper JSON = new ObjectMapper();
 
     final int port = ServerProcess.freePort();
@@ -76,6 +76,10 @@ abstract class EntryStore implements Store {
         RunningServer started = launcher.port(port).start();
         server = started.process();
         return started.uri();
+    }
+
+    final void restartServer() {
+        server.restart();
     }
 
     @Override

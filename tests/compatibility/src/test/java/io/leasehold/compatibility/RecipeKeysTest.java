@@ -61,7 +61,11 @@ class RecipeKeysTest {
         return switch (attribute) {
             case "leasehold.closed" -> value.replace(Long.toString(record.term()), "ITS TERM");
             case "leasehold.since" -> value.replaceFirst("^\\d{13}$", "MILLISECONDS");
-            case "leasehold.call" -> value.replaceFirst(" [0-9a-f]{16}$", " ID");
+            case "leasehold.call" -> {
+                String call = value.replaceFirst(" [0-9a-f]{16}$", " ID");
+                // ShedLock names no scheduled time, so its call has the time of the clock
+                yield record.key().endsWith("/shedlock") ? call.replaceFirst("^\\d{13} ", "MILLISECONDS ") : call;
+            }
             case "leasehold.instance" -> "ID";
             case "leasehold.workers" -> value.replaceFirst("-[0-9a-f]+$", "-SUM");
             default -> value;

@@ -8,7 +8,7 @@ import io.lettuce.core.api.sync.RedisCommands;
 import java.nio.file.Path;
 import java.util.List;
 
-final class RedisStore extends EntryStore {
+final class RedisStore extends EntryStore implements LossyStore {
 
     private final String uri = "redis://127.0.0.1:" + port;
 
@@ -19,6 +19,16 @@ final class RedisStore extends EntryStore {
     @Override
     public String start() {
         return run(new RedisLauncher(work));
+    }
+
+    @Override
+    public String startLossy() {
+        return start();
+    }
+
+    @Override
+    public void restart() {
+        restartServer();
     }
 
     @Override

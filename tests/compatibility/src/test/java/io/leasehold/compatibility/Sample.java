@@ -40,6 +40,7 @@ record Sample(String commit, String store) {
     private static final Set<String> EARLY = Set.of("67697c39", "1a1d4582", "1b8e75a0");
     private static final Set<String> OF_SECOND_SCENARIO = Set.of("d1fec402", "def7767d");
     private static final String OF_THIRD_SCENARIO = "3ab54918";
+    private static final Set<String> OF_FOURTH_SCENARIO = Set.of("15f443de", "a97dba53", "63da64db", "4e01f1d0");
 
     static List<Sample> all() throws IOException {
         try (Stream<Path> directories = Files.walk(DATA, 2)) {
@@ -66,6 +67,15 @@ record Sample(String commit, String store) {
     /** Whether the scenario had the gates in MongoDB and DynamoDB, an aborted move, lasting revocations, an early run and {@code exec}. */
     boolean isOfFourthScenarioOrLater() {
         return isOfThirdScenarioOrLater() && !commit.equals(OF_THIRD_SCENARIO);
+    }
+
+    /** Whether the scenario had a restart, and a new key began at the time on every store. */
+    boolean isOfFifthScenarioOrLater() {
+        return isOfFourthScenarioOrLater() && !OF_FOURTH_SCENARIO.contains(commit);
+    }
+
+    boolean hasEpochNote() {
+        return isOfFifthScenarioOrLater() && LossyStore.STORES.contains(store);
     }
 
     boolean hasDatabaseGate() {

@@ -7,7 +7,9 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
 import io.leasehold.history.FlightRecorder;
+import io.leasehold.internal.GracePeriods;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +20,7 @@ import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 
 /**
- * Writes records of every kind. It runs in a process of its own, with the classes of a release. Arguments: {@code clean}, {@code crash}, {@code manifest} or {@code moves}, the URI, and
+ * Writes records of every kind. It runs in a process of its own, with the classes of a release. Arguments: {@code restart}, {@code clean}, {@code crash}, {@code manifest} or {@code moves}, the URI, and
  * the directory for gates, history and fences.
  */
 final class Scenario {
@@ -35,6 +37,9 @@ final class Scenario {
 
     static final Duration LIMIT = Duration.ofMinutes(90);
 
+    /** The file by which the part {@code restart} asks for the restart. */
+    static final String CONNECTED = "connected";
+
     /** A lease that nobody refers to is released. */
     private static final List<Object> KEPT = new ArrayList<>();
 
@@ -43,6 +48,7 @@ final class Scenario {
     public static void main(String[] args) {
         try {
             switch (args[0]) {
+                case "restart" -> witnessRestart(args[1], Path.of(args[2], CONNECTED));
                 case "clean" -> clean(args[1], Path.of(args[2]));
                 case "crash" -> crash(args[1]);
                 case "manifest" -> ManifestScenario.write(args[1], Path.of(args[2]));
@@ -58,6 +64,24 @@ final class Scenario {
             Runtime.getRuntime().halt(1);
         }
         Runtime.getRuntime().halt(0);
+    }
+
+    /** The note of an epoch. Only a client that has known the server before its restart writes one. */
+    private static void witnessRestart(String uri, Path connected) throws Exception {
+        try (LeaseClient witness = LeaseClient.open(uri)) {
+            if (isInGracePeriod(witness)) {
+                throw new IllegalStateException("a new server has a grace period");
+            }
+            Files.createFile(connected);
+            Awaitility.await()
+                    .atMost(TIMEOUT)
+                    .ignoreException(LeaseUnavailableException.class)
+                    .until(() -> isInGracePeriod(witness));
+        }
+    }
+
+    private static boolean isInGracePeriod(LeaseClient client) throws InterruptedException {
+        return GracePeriods.of(client, TIMEOUT).left().isPositive();
     }
 
     /** A lowest term, a forgotten key, free keys, a raised term and a reservation; gates and a history. */

@@ -12,7 +12,7 @@ import java.sql.Statement;
 import java.util.List;
 
 /** A database server. Its own dump program saves tables and rows. */
-final class SqlServerStore implements Store {
+final class SqlServerStore implements LossyStore {
 
     static final String DUMP = "dump.sql";
 
@@ -20,20 +20,24 @@ final class SqlServerStore implements Store {
         POSTGRES(
                 "jdbc:postgresql://127.0.0.1:%d/postgres?user=leases",
                 "pg_dump --host=127.0.0.1 --port=%d --username=leases --no-owner --column-inserts postgres",
-                "--client-encoding=UTF8"),
+                "--client-encoding=UTF8",
+                "--fsync=off"),
         MARIADB(
                 "jdbc:mariadb://127.0.0.1:%d/leases?user=root&createDatabaseIfNotExist=true&allowMultiQueries=true",
                 "mariadb-dump --no-defaults --host=127.0.0.1 --port=%d --user=root --default-character-set=utf8mb4 --compact leases",
-                "--character-set-server=utf8mb4");
+                "--character-set-server=utf8mb4",
+                "--innodb-flush-log-at-trx-commit=0");
 
         private final String url;
         private final String dump;
         private final String unicode;
+        private final String lossy;
 
-        Kind(String url, String dump, String unicode) {
+        Kind(String url, String dump, String unicode, String lossy) {
             this.url = url;
             this.dump = dump;
             this.unicode = unicode;
+            this.lossy = lossy;
         }
     }
 
@@ -51,8 +55,23 @@ final class SqlServerStore implements Store {
 
     @Override
     public String start() {
+        return run(kind.unicode);
+    }
+
+    @Override
+    public String startLossy() {
+        return run(kind.unicode, kind.lossy);
+    }
+
+    @Override
+    public void restart() {
+        server.close();
+        start();
+    }
+
+    private String run(String... options) {
         Launcher launcher = kind == Kind.POSTGRES ? new PostgresLauncher(work) : new InnoDbLauncher(work, "mariadb");
-        server = launcher.port(port).options(kind.unicode).start().process();
+        server = launcher.port(port).options(options).start().process();
         return url;
     }
 

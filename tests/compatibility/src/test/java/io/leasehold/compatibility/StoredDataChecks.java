@@ -18,6 +18,8 @@ import io.leasehold.spi.CleanupProgress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -75,6 +77,9 @@ abstract class StoredDataChecks {
             if (sample.isOfFourthScenarioOrLater()) {
                 requireRevocationsShown(client);
             }
+            if (sample.isOfFifthScenarioOrLater()) {
+                requireTokensFromTheTime(sample, client);
+            }
             assertThatThrownBy(() -> client.acquire(LeaseSpec.of("term").term(6), Sample.TIMEOUT))
                     .isInstanceOf(LeaseFencedException.class);
             next = sample.requireHigherTokens(client, LeaseSpec::latestTerm);
@@ -88,6 +93,18 @@ abstract class StoredDataChecks {
             move(uri, files, 8);
             move(files, uri, 9);
         }
+    }
+
+    /** Such a generation needs 51 bits, and today's client reads all of them. */
+    private static void requireTokensFromTheTime(Sample sample, LeaseClient client) throws Exception {
+        long microsOf2026 = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse("2026-01-01T00:00:00Z"));
+        assertThat(sample.fences()).allMatch(fence -> fence.token().generation() > microsOf2026);
+        assertThat(client.inspect("orders").orElseThrow().token())
+                .contains(sample.fences().stream()
+                        .filter(fence -> fence.key().equals("orders"))
+                        .toList()
+                        .getLast()
+                        .token());
     }
 
     /** They tell of the former lease, and do not count against its successor. */
@@ -184,7 +201,7 @@ abstract class StoredDataChecks {
     private static void requireAllFields(Map<String, JsonNode> released, Map<String, JsonNode> today) {
         assertThat(today.keySet()).isEqualTo(released.keySet());
         released.forEach((key, record) -> record.properties().forEach(field -> {
-            if (!field.getKey().equals("state")) { // it depends on the time of day
+            if (!Set.of("state", "canBeTaken").contains(field.getKey())) { // they depend on the time and the host
                 assertThat(today.get(key).get(field.getKey()))
                         .as("%s of '%s' in %s", field.getKey(), key, today.get(key))
                         .isEqualTo(field.getValue());

@@ -95,7 +95,7 @@ final class Builds {
 
     /** The previous release is compiled against today's public types, so its sources lose what those no longer have. */
     private static String forTodaysApi(String source) {
-        return source.replace(" || store.hasOneLife()", "");
+        return source;
     }
 
     private static String git(String... arguments) throws IOException, InterruptedException {

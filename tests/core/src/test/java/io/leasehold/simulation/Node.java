@@ -63,7 +63,7 @@ final class Node {
 
     /** Whether its client has the defaults of the system's clock. */
     boolean hasSystemDefaults() {
-        return machine instanceof Machine.Running && code.equals(world.newestCode());
+        return machine instanceof Machine.Running;
     }
 
     boolean isGone() {

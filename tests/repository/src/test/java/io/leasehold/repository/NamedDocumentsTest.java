@@ -24,9 +24,21 @@ class NamedDocumentsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             docs/history-format.md                  | H9
+            docs/how-to/lock-an-entity.md#if-you-cannot-take-the-lease-first | REPEATABLE READ
+            docs/how-to/lock-an-entity.md#take-the-lease-before-you-read | OptimisticLockingFailureException
+            docs/how-to/message-listeners.md        | container
             docs/RECORD.md                          | schema
             docs/SPEC.md                            | rules
             docs/operate/class-paths.md             | ServicesResourceTransformer
+            docs/operate/raft.md#a-disk-fills-up    | disk
+            docs/operate/raft.md#grow-a-group       | raft add
+            docs/operate/raft.md#rafthasnoleader    | RaftHasNoLeader
+            docs/operate/raft.md#raftisslow         | RaftIsSlow
+            docs/operate/raft.md#raftleaderchangesoften | RaftLeaderChangesOften
+            docs/operate/raft.md#raftmemberisbehind | RaftMemberIsBehind
+            docs/operate/raft.md#raftmemorynearlyfull | RaftMemoryNearlyFull
+            docs/operate/raft.md#renew-the-certificates | certificate
+            docs/operate/raft.md#replace-a-member   | raft remove
             docs/operate/upgrade.md                 | migrate-redis-or-raft
             docs/operate/upgrade.md                 | forget-keys
             provider-mongodb/README.md              | privileges

@@ -15,7 +15,11 @@ public final class MonitorReport {
     /** The losses that the monitor reports if it finds a key held just before that time, and released a second after it. */
     public static List<String> lossesIfReleasedAt(LeaseRecord held, Instant time) {
         LeaseMonitor monitor = new LeaseMonitor();
-        LeaseRecord renewed = held.toBuilder().expiresAt(time.plus(held.ttl())).build();
+        // on the host that wrote the sample, the monitor would see that the holder's process has ended
+        LeaseRecord renewed = held.toBuilder()
+                .process("elsewhere")
+                .expiresAt(time.plus(held.ttl()))
+                .build();
         LeaseRecord released = renewed.toBuilder().free().build();
         monitor.saw(List.of(renewed), List.of(), time.minusMillis(200), 0);
         monitor.saw(
