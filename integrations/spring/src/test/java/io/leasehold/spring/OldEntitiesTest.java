@@ -57,6 +57,11 @@ class OldEntitiesTest {
             work.run();
         }
 
+        @Leased("bill/#{#p0}")
+        public void book(long id, Runnable work) {
+            work.run();
+        }
+
         @Leased("parcel")
         public void ship(Runnable work) {
             work.run();
