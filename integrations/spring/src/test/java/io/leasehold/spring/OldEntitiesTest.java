@@ -100,7 +100,12 @@ class OldEntitiesTest {
     void anUpdateThatWouldOverwriteThatOfTheLastHolderFailsAndItsRetryIsBooked(Caller caller) {
         assertThatThrownBy(() -> SHOP.as(caller, () -> payAfterLookUp(SHOP, till, "update Bill set paid = 10")))
                 .isInstanceOf(OptimisticLockingFailureException.class)
-                .hasMessageContainingAll("Till.pay would overwrite", "Bill.paid", "Retry", "lock-an-entity.md");
+                .hasMessageContainingAll(
+                        "Till.pay would overwrite",
+                        "Bill.paid",
+                        "Retry",
+                        "load the entity again in the retry",
+                        "lock-an-entity.md");
         assertThat(paid()).isEqualTo(10);
         SHOP.as(caller, () -> payAfterLookUp(SHOP, till, "select 1"));
         assertThat(paid()).isEqualTo(11);

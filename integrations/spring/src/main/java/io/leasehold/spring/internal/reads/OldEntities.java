@@ -231,8 +231,9 @@ final class OldEntities implements PreInsertEventListener, PreUpdateEventListene
 
     private static StaleStateException refusal(Method method, String property) {
         return new StaleStateException(ClassUtils.getQualifiedMethodName(method) + " would overwrite " + property
-                + ", which has changed since it was read before the lease. Retry the transaction, or take the lease"
-                + " before the first read and outside any transaction. If your own SQL or a trigger has changed it,"
+                + ", which has changed since it was read before the lease. Retry the transaction, and load the entity"
+                + " again in the retry. Or take the lease before the first read and outside any transaction."
+                + " If your own SQL or a trigger has changed it,"
                 + " refresh the entity (docs/how-to/lock-an-entity.md#take-the-lease-before-you-read)");
     }
 }
