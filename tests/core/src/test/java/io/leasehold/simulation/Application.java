@@ -183,7 +183,7 @@ final class Application {
         Runnable write = world.resource.read(lease.fence());
         double work =
                 world.isStormy ? scenario.ttl * chance.between(0, chance.among(0.1, 2.5)) : chance.about(scenario.work);
-        asking.machine.task(work, () -> {
+        asking.machine.task(world.lostGrants.workOf(asking, lease, work), () -> {
             write.run(); // whether the lease is still held or not
             finish(asking, lease);
         });

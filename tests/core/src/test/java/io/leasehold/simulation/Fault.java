@@ -80,7 +80,11 @@ enum Fault {
     }
 
     private static void restart(World world, double lost) {
-        double down = world.scenario.ttl * world.chance.among(0.01, 0.2, 1);
+        restart(world, world.scenario.ttl * world.chance.among(0.01, 0.2, 1), lost);
+    }
+
+    /** The server is down for so many seconds, and comes back without the writes of the last {@code lost} ones. */
+    static void restart(World world, double down, double lost) {
         // the SQL store gives no token ahead of the clock
         boolean keepsEpoch = lost > 0 && world.server.leadOfTokens() < down && world.chance.of(0.5);
         world.server.tellsBegin = down != world.scenario.ttl * 0.2;

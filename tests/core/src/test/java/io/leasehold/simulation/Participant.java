@@ -41,6 +41,7 @@ final class Participant {
             node.machine.pause(world.scenario.ttl * world.chance.among(0.02, 0.1, 1.6));
             pass(0);
         }
+        recipes.failovers.beforeCall(name);
         if (name.equals("acquire")) {
             return waits.join(node.client.acquireAsync((LeaseSpec) with[0], (Duration) with[1]));
         } else if (name.equals("schedule")) {

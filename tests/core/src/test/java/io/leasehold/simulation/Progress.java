@@ -196,6 +196,10 @@ final class Progress {
         usedUntil = Math.max(now(), grantedAt + 1.15 * scenario.minimumHold);
     }
 
+    boolean wasLostAs(Lease lease, LossReason reason) {
+        return reportedLosses.get(lease.fence().leaseId()) == reason;
+    }
+
     boolean hasReachedLimit(Lease lease) {
         return heldTooLong.contains(lease.fence().leaseId());
     }

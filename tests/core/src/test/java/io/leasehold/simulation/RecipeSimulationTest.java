@@ -166,6 +166,20 @@ class RecipeSimulationTest {
         }
     }
 
+    private static World playWithFailovers(Recipe recipe, long seed, RecipeCode code, ClientCode client) {
+        RecipeWorld recipes = RecipeWorld.withFailovers(seed, code, client);
+        return recipes.play(recipe.use(recipes));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noSeedWithFailoversBreaksAPromise(Recipe recipe) {
+        Seeds seeds = Seeds.play(
+                FIRST_SEED, SEEDS, seed -> playWithFailovers(recipe, seed, new SimulatedRecipes(), Builds.TODAY));
+        System.out.printf("%s, %d seeds with failovers from %d: %s%n", recipe, SEEDS, FIRST_SEED, seeds.counts);
+        assertThat(seeds.failed).as("failed seeds").isEmpty();
+    }
+
     @Test
     void recipesOfThePreviousReleaseAreSafeBesideNewOnes(@TempDir Path directory) throws Exception {
         Optional<RecipeCode> released = Optional.of(Builds.releasedRecipes(directory));

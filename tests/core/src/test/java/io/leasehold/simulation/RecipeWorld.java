@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A seeded world whose processes use one recipe. They crash, are paused and cut off, and messages get lost, while an operator forgets keys as early as it
- * may and raises the lowest term. Then the faults end, and everybody must get on.
+ * may and raises the lowest term. A server with a grace period also loses writes. Then the faults end, and everybody must get on.
  */
 final class RecipeWorld {
 
@@ -20,6 +20,7 @@ final class RecipeWorld {
     final RecipeCode code;
     final LeaseSpec spec;
     final List<Participant> participants = new ArrayList<>();
+    final Failovers failovers;
 
     /** The recipes of a release, which some of the processes run. */
     Optional<RecipeCode> released = Optional.empty();
@@ -45,12 +46,32 @@ final class RecipeWorld {
     RecipeWorld(Scenario scenario, Chance chance, RecipeCode code, ClientCode client) {
         this.world = new World(scenario, chance, List.of(client));
         this.code = code;
+        this.failovers = new Failovers(this);
         world.progress.disturb(Scenario.FOREVER); // its bounds are those of a single key
         this.spec = LeaseSpec.of("name").ttl(VirtualTime.seconds(scenario.ttl));
     }
 
     static RecipeWorld of(long seed, RecipeCode code) {
         Chance chance = new Chance(seed);
+        return new RecipeWorld(scenarioOf(seed, chance), chance, code);
+    }
+
+    /** A world whose server loses writes. It has more than four processes, and their work outlasts a heartbeat. */
+    static RecipeWorld withFailovers(long seed, RecipeCode code, ClientCode client) {
+        Chance chance = new Chance(seed);
+        Scenario scenario = scenarioOf(seed, chance);
+        scenario.notifies = chance.among(List.of(Notifies.NOBODY, Notifies.EVERYBODY, Notifies.MAILBOX));
+        scenario.hasAges = true;
+        scenario.canCreate = true;
+        scenario.createsInSteps = false;
+        scenario.addShortcuts();
+        scenario.hasGracePeriod = true;
+        scenario.clients = (int) chance.among(6, 10);
+        scenario.work = scenario.ttl * chance.among(0.3, 0.7, 2);
+        return new RecipeWorld(scenario, chance, code, client);
+    }
+
+    private static Scenario scenarioOf(long seed, Chance chance) {
         Scenario scenario = new Scenario();
         scenario.notifies = chance.among(List.of(Notifies.values()));
         scenario.hasAges = chance.of(0.5);
@@ -66,7 +87,7 @@ final class RecipeWorld {
         scenario.clockOffset = chance.among(0, 0, 7_200);
         scenario.clockDrift = chance.among(0, 0.08);
         scenario.hasRunningClocks = seed % 3 == 0;
-        return new RecipeWorld(scenario, chance, code);
+        return scenario;
     }
 
     /** The build of a process that starts. */
@@ -138,6 +159,11 @@ final class RecipeWorld {
         Participant victim = world.chance.among(participants);
         double ttl = world.scenario.ttl;
         try {
+            if (world.scenario.hasGracePeriod && world.chance.of(0.4)) {
+                failovers.strike();
+                repeatTerm(admin);
+                return;
+            }
             switch ((int) world.chance.between(0, 10)) {
                 case 0, 1 -> {
                     crash(victim);
@@ -162,6 +188,13 @@ final class RecipeWorld {
             }
         } catch (LeaseException | InterruptedException e) {
             world.fail(Check.ERROR, "the operator failed: %s", e);
+        }
+    }
+
+    /** The server may have lost it. */
+    private void repeatTerm(LeaseAdmin admin) throws InterruptedException {
+        if (world.term() > 1) {
+            admin.raiseLowestTerm(world.term(), Duration.ofMinutes(1), unreadable -> {});
         }
     }
 

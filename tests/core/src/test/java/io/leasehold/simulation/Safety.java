@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.recipe.RecipeKey;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseEvent;
@@ -177,6 +178,9 @@ final class Safety {
     private void checkWriteBack(LeaseRecord before, LeaseRecord after) {
         world.count("grants written back");
         String key = after.key();
+        RecipeKey.parse(key)
+                .map(part -> part.part() == RecipeKey.Part.SEAT && part.number() > 3 ? "SEAT above the fourth" : part.part())
+                .ifPresent(part -> world.count("written back: " + part));
         if (!granted.getOrDefault(key, Set.of()).contains(after.leaseId().orElseThrow())
                 || after.generation() < before.generation()) {
             world.fail(Check.TOKENS, "%s is written back over generation %d", after, before.generation());

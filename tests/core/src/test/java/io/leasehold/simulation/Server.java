@@ -313,6 +313,15 @@ final class Server {
         return goDown(down, lost);
     }
 
+    /** As {@link #restart}, but the server comes back without any record. */
+    Set<String> restartEmpty(double down) {
+        Set<String> keys = new LinkedHashSet<>(rows.keySet());
+        keys.addAll(restart(down, world.scenario.ttl));
+        rows.clear();
+        noteAtLoss = Optional.empty();
+        return keys;
+    }
+
     /** As {@link #restart}, but the server keeps its epoch and only tells when it came back. */
     Set<String> recover(double down, double lost) {
         startMicros = micros() + (long) (down * 1e6);

@@ -36,6 +36,7 @@ final class World {
     final Server server = new Server(this);
     final Safety safety = new Safety(this);
     final Resource resource = new Resource(this);
+    final LostGrants lostGrants = new LostGrants(this);
     final Progress progress;
     final Set<Node> nodes = new LinkedHashSet<>();
     final List<Application> applications = new ArrayList<>();
@@ -107,6 +108,9 @@ final class World {
                     fault.strike(this);
                     run(3 * scenario.expiry() + 5 * scenario.pause, 0);
                 }
+            }
+            if (scenario.hasGracePeriod) {
+                lostGrants.play();
             }
             if (failures.isEmpty() && scenario.isRestored) {
                 backup.restore();
