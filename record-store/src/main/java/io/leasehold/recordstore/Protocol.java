@@ -50,6 +50,7 @@ final class Protocol {
     final ExpiryTracker expiry;
     final IdempotentRetries retries;
     final GracePeriod grace;
+    final SeatSizes seatSizes = new SeatSizes(this);
     final OwnSessions sessions;
     final ShortLivedKeys shortLived;
 
@@ -156,7 +157,8 @@ final class Protocol {
     HeartbeatResult heartbeat(Heartbeat beat, Duration timeout) throws InterruptedException {
         LeaseGuard guard = beat.guard();
         sessions.drop(guard.leaseId()); // the record may soon name another slot, or none
-        Optional<Slot> slot = beat.mayBeShared() ? Optional.of(sessions.reserve(guard)) : Optional.empty();
+        boolean mayBeShared = beat.mayBeShared() && !seatSizes.areElsewhere(guard.key());
+        Optional<Slot> slot = mayBeShared ? Optional.of(sessions.reserve(guard)) : Optional.empty();
         try {
             Deadline deadline = new Deadline(timeout, clock);
             boolean isShared = slot.isPresent() && slot.get().session().create(timeout);
@@ -165,9 +167,11 @@ final class Protocol {
                     new HeartbeatCall(this, beat, named.map(Slot::name).orElse(""), deadline.left());
             Optional<HeartbeatResult> atOnce = call.answerAtOnce();
             HeartbeatResult result = atOnce.isPresent() ? atOnce.get() : call.run();
-            return result instanceof StillHeld held
-                    ? new StillHeld(held.guard(), named.flatMap(own -> sessions.join(guard, own)))
-                    : result;
+            if (!(result instanceof StillHeld held)) {
+                return result;
+            }
+            seatSizes.restoreFor(call.last().orElseThrow().record(), deadline);
+            return new StillHeld(held.guard(), named.flatMap(own -> sessions.join(guard, own)));
         } finally {
             slot.ifPresent(sessions::unreserve);
         }

@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal.membership;
 
+import io.leasehold.internal.SeatKeys;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseFencedException;
@@ -18,7 +19,7 @@ import java.util.stream.IntStream;
  *
  * <p>Block N is open if the key {@code size-N} has a record that does not say that it is closed. Whoever sits there makes sure that it is open, and that
  * this record and those of the blocks in front have a term above that of its seat. Such a record is never deleted. A restore raises all terms, and
- * only lets these records be deleted until the next one sits there.
+ * only lets these records be deleted until the next one sits there. If a server loses them, the heartbeat of a seat writes them back.
  *
  * <p>The record closes its block by naming its own term. {@link SeatShrinker} writes that when all seats of the block have been seen free with at least
  * that term. Whoever sits there later has to raise the term of the record, which opens the block again. So do the processes of releases that never close
@@ -26,7 +27,7 @@ import java.util.stream.IntStream;
  */
 final class SeatBlocks {
 
-    static final int FIRST_SEATS = 4;
+    static final int FIRST_SEATS = SeatKeys.FIRST_SEATS;
     static final int LAST = of(Seats.MOST - 1);
 
     private static final String CLOSED_IN_TERM = "leasehold.closed";
@@ -43,7 +44,7 @@ final class SeatBlocks {
     }
 
     static int of(int seat) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(seat / FIRST_SEATS);
+        return SeatKeys.blockOf(seat);
     }
 
     static int firstSeat(int block) {

@@ -1,0 +1,38 @@
+package io.leasehold.internal;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+
+/** Tells through which records others find the seat of a reader, a member or a worker. Block 0 has four seats, and each further one doubles their number. */
+@NullMarked
+public final class SeatKeys {
+
+    public static final int FIRST_SEATS = 4;
+
+    private static final Pattern SEAT =
+            Pattern.compile("(.+/~(?:group|partitions|readwrite)/)seat-([1-9][0-9]{0,3})", Pattern.DOTALL);
+
+    private SeatKeys() {}
+
+    public static int blockOf(int seat) {
+        return Integer.SIZE - Integer.numberOfLeadingZeros(seat / FIRST_SEATS);
+    }
+
+    /** The records that must have a higher term than this seat: that of block 1, and that of its own. Empty for block 0, and for a key that is no seat. */
+    public static List<String> sizeKeysOf(String key) {
+        if (!key.contains("/seat-")) {
+            return List.of();
+        }
+        Matcher seat = SEAT.matcher(key);
+        int block = seat.matches() ? blockOf(Integer.parseInt(seat.group(2))) : 0;
+        return block == 0
+                ? List.of()
+                : IntStream.of(1, block)
+                        .distinct()
+                        .mapToObj(number -> seat.group(1) + "size-" + number)
+                        .toList();
+    }
+}
