@@ -74,6 +74,7 @@ public interface LeaseAdmin {
      * @param order who does it, why, and how
      * @return the record with the revocation; empty if nobody held the key
      * @throws LeaseOutcomeUnknownException also if the key went to the next holder during the call. That one keeps its lease
+     * @throws LeaseUnavailableException also if the key seems to be free during a grace period, because its holder may not have written it back yet
      */
     Optional<LeaseRecord> revoke(String key, RevokeOrder order, Duration timeout) throws InterruptedException;
 

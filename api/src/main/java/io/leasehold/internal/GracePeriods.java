@@ -1,5 +1,7 @@
 package io.leasehold.internal;
 
+import java.util.function.Supplier;
+import java.util.Collection;
 import io.leasehold.LeaseClient;
 import io.leasehold.Watch;
 import java.time.Duration;
@@ -23,6 +25,14 @@ public interface GracePeriods {
     /** Asks the server, and leaves the note for other clients if that is due. Blocks. */
     Status gracePeriod(Duration timeout) throws InterruptedException;
 
+    /**
+     * Throws the refusal of a grace period for that ttl, if the server of one of these keys has been in one lately. See {@link ConclusiveRead}.
+     *
+     * @param lately how far to look back. It is asked last, because the thread may be paused during this call
+     */
+    default void requireNone(Collection<String> keys, Duration ttl, Supplier<Duration> lately)
+            throws InterruptedException {}
+
     /** Asks to be told when the server may have a new epoch. The listener runs on any thread, and must not block. */
     default Watch watchEpoch(Runnable mayBeNew) {
         return Watch.NONE;
@@ -30,10 +40,16 @@ public interface GracePeriods {
 
     /** As {@link #gracePeriod}, for any client. */
     static Status of(LeaseClient client, Duration timeout) throws InterruptedException {
+        return of(client).gracePeriod(timeout);
+    }
+
+    /** Those of any client. Most stores have none. */
+    static GracePeriods of(LeaseClient client) {
+        GracePeriods none = timeout -> Status.NONE;
         try {
-            return client.admin() instanceof GracePeriods periods ? periods.gracePeriod(timeout) : Status.NONE;
+            return client.admin() instanceof GracePeriods periods ? periods : none;
         } catch (UnsupportedOperationException e) { // the provider has no admin
-            return Status.NONE;
+            return none;
         }
     }
 }

@@ -1,5 +1,8 @@
 package io.leasehold.move;
 
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.InGracePeriod;
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
@@ -41,7 +44,7 @@ final class Handover {
      * @return the records of those that are still there after two of their ttl
      */
     List<LeaseRecord> awaitHoldersOfOldAlone(Consumer<String> progress) throws InterruptedException {
-        List<LeaseRecord> left = old.find(this::isHeldInOldAlone);
+        List<LeaseRecord> left = findHoldersOfOldAlone(progress);
         Duration longestTtl = left.stream()
                 .map(LeaseRecord::ttl)
                 .max(Comparator.naturalOrder())
@@ -70,6 +73,22 @@ final class Handover {
             old.pause(PAUSE);
         }
         return left;
+    }
+
+    /** Waits for the end of a grace period, during which the old store may not show a holder. */
+    private List<LeaseRecord> findHoldersOfOldAlone(Consumer<String> progress) throws InterruptedException {
+        while (true) {
+            ConclusiveRead read = new ConclusiveRead(old.client(), LeaseSpec.DEFAULT_TTL);
+            List<LeaseRecord> found = old.find(this::isHeldInOldAlone);
+            try {
+                read.checkWholeStore();
+                return found;
+            } catch (LeaseUnavailableException e) {
+                Duration left = InGracePeriod.causeOf(e).orElseThrow(() -> e).left();
+                progress.accept("waiting for " + Durations.rounded(left) + " until the old store's grace period ends");
+                old.pause(Durations.max(PAUSE, left));
+            }
+        }
     }
 
     private boolean isHeldInOldAlone(LeaseRecord record) {

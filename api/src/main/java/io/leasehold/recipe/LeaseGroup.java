@@ -97,13 +97,15 @@ public final class LeaseGroup {
      *
      * @return the record of each member's lease, with its holder and its attributes
      * @throws LeaseException if a request fails; there is no partial answer
+     * @throws LeaseUnavailableException also for one ttl after a failover or a restart of Redis or a SQL database, because the server may not know all
+     *     members until then
      */
     public List<LeaseRecord> members() throws InterruptedException {
         return List.copyOf(seats.alive(seats.taken(Waits.unlimited(client))));
     }
 
     /**
-     * Follows the members by calling {@link #members} five times in a ttl. Does not block.
+     * Follows the members by calling {@link #members} five times in a ttl. While that fails, the listener's last answer stands. Does not block.
      *
      * @param listener gets the members at first, and whenever somebody has joined or left. It runs on a thread of the client, one call at a time
      * @return ends it; otherwise it ends with the client

@@ -1,5 +1,6 @@
 package io.leasehold.recipe;
 
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
@@ -111,12 +112,18 @@ public final class ReadWriteLeases {
 
     /** Whether a writer holds the key or waits for it. */
     private boolean hasWriter() throws InterruptedException {
-        return client.inspect(keys.key(Part.WRITER, 0))
+        String key = keys.key(Part.WRITER, 0);
+        ConclusiveRead read = new ConclusiveRead(client, keys.spec());
+        boolean isSeen = client.inspect(key)
                 .filter(record -> RecipeKey.isAtWork(record)
                         || record.reservedFor().isPresent()
                         || record.queue().stream()
                                 .anyMatch(waiter -> !waiter.attributes().containsKey(RecipeAttributes.PASSING)))
                 .isPresent();
+        if (!isSeen) {
+            read.check(List.of(key));
+        }
+        return isSeen;
     }
 
     private Lease readInTurn(Deadline wait) throws InterruptedException {

@@ -1,5 +1,9 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.internal.InGracePeriod;
+import java.util.HashSet;
+import java.util.function.Supplier;
+import java.util.Collection;
 import com.github.benmanes.caffeine.cache.Cache;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
@@ -33,6 +37,10 @@ final class GracePeriod implements GracePeriods {
 
     private static final Logger LOG = LoggerFactory.getLogger(GracePeriod.class);
     private static final int MAX_EPOCHS = 1_000;
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
+    /** What is left if the caller only has to ask again. */
+    private static final Duration MOMENT = Duration.ofMillis(1);
 
     private final RecordStore store;
     private final LeaseClock clock;
@@ -78,13 +86,49 @@ final class GracePeriod implements GracePeriods {
         return left;
     }
 
-    private Duration left(Known known, Duration ttl) {
-        if (known.lostUntil() == EpochNote.NOTHING_LOST) {
-            return Duration.ZERO;
+    @Override
+    public void requireNone(Collection<String> keys, Duration ttl, Supplier<Duration> lately)
+            throws InterruptedException {
+        Set<String> servers = new HashSet<>();
+        for (String key : keys) {
+            Life life = store.life(key);
+            if (life.id().isEmpty() || servers.contains(life.id())) {
+                continue;
+            }
+            Optional<Known> known = learn(key, life, ttl, READ_TIMEOUT);
+            if (known.isEmpty()) {
+                known = learnPresent(key, ttl, READ_TIMEOUT);
+            }
+            servers.add(store.life(key).id());
+            Optional<Duration> age = known.flatMap(this::age);
+            if (known.isEmpty() || (age.isPresent() && age.get().minus(lately.get()).compareTo(ttl) < 0)) {
+                Duration left = known.map(epoch -> left(epoch, ttl)).orElse(Duration.ZERO);
+                throw InGracePeriod.refusal(LeaseRecord.neverUsed(key), Durations.max(MOMENT, left));
+            }
         }
-        Duration age = Duration.of(Math.max(0, known.origin().now() - known.lostUntil()), ChronoUnit.MICROS)
-                .plusNanos(clock.nanoTime() - known.toldNanos());
-        return Durations.max(Duration.ZERO, ttl.minus(age));
+    }
+
+    private Duration left(Known known, Duration ttl) {
+        return age(known)
+                .map(age -> Durations.max(Duration.ZERO, ttl.minus(age)))
+                .orElse(Duration.ZERO);
+    }
+
+    /** How long ago the server may last have lost a grant. Empty if it has lost none. */
+    private Optional<Duration> age(Known known) {
+        if (known.lostUntil() == EpochNote.NOTHING_LOST) {
+            return Optional.empty();
+        }
+        return Optional.of(Duration.of(Math.max(0, known.origin().now() - known.lostUntil()), ChronoUnit.MICROS)
+                .plusNanos(clock.nanoTime() - known.toldNanos()));
+    }
+
+    /** As {@link #learn}, for the epoch that answers now. */
+    private Optional<Known> learnPresent(String key, Duration ttl, Duration timeout) throws InterruptedException {
+        Deadline deadline = new Deadline(timeout, clock);
+        var unused = RecordScan.answerOf(
+                "could not ask the server for its epoch", () -> retries.send(timeout, left -> store.read(key, left)));
+        return learn(key, store.life(key), ttl, deadline.left());
     }
 
     /** Empty if the epoch is over. */
@@ -140,11 +184,8 @@ final class GracePeriod implements GracePeriods {
         if (store.life(key).equals(Life.ENDLESS)) {
             return Status.NONE;
         }
-        Deadline deadline = new Deadline(timeout, clock);
-        var unused = RecordScan.answerOf(
-                "could not ask the server for its epoch", () -> retries.send(timeout, left -> store.read(key, left)));
         Duration ttl = Objects.requireNonNull(longestTtl.get());
-        Optional<String> whyNever = learn(key, store.life(key), ttl, deadline.left())
+        Optional<String> whyNever = learnPresent(key, ttl, timeout)
                 .map(known -> known.origin().whyNoGracePeriod())
                 .filter(why -> !why.isEmpty());
         Duration left = epochs.asMap().values().stream()

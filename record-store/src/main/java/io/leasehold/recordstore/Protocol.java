@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.Capability;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
@@ -261,6 +262,10 @@ final class Protocol {
                                 new Moment(Duration.ZERO, now, life.leastGeneration(record)))
                         .next()
                         .map(revoked -> inThisLife(record, revoked, life));
+                Duration left = next.isEmpty() ? graceLeft(record, life, LeaseSpec.DEFAULT_TTL) : Duration.ZERO;
+                if (!left.isZero()) { // a holder may still write its grant back
+                    throw InGracePeriod.refusal(record, left);
+                }
                 return new Transition<>(next, next);
             }
 

@@ -1,5 +1,7 @@
 package io.leasehold.recordstore;
 
+import java.util.function.Supplier;
+import java.util.Collection;
 import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
@@ -137,6 +139,12 @@ final class StoreAdmin implements LeaseAdmin, CachedLowestTerm, GracePeriods {
     public Status gracePeriod(Duration timeout) throws InterruptedException {
         requireOpen.run();
         return protocol.grace.gracePeriod(timeout);
+    }
+
+    @Override
+    public void requireNone(Collection<String> keys, Duration ttl, Supplier<Duration> lately)
+            throws InterruptedException {
+        protocol.grace.requireNone(keys, ttl, lately);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.leasehold.internal.move;
 
+import java.util.function.Supplier;
+import java.util.Collection;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
@@ -127,6 +129,19 @@ final class MovingAdmin implements LeaseAdmin, GracePeriods {
         return ofNew.left().isZero() && stores.current().needsOldStore()
                 ? stores.old().ask(client -> GracePeriods.of(client, timeout))
                 : ofNew;
+    }
+
+    /** Asks the stores that {@link MovingView} has just read. */
+    @Override
+    public void requireNone(Collection<String> keys, Duration ttl, Supplier<Duration> lately)
+            throws InterruptedException {
+        Optional<MoveRecord> move = stores.known().filter(MoveRecord::needsOldStore);
+        if (move.isPresent()) {
+            GracePeriods.of(stores.old().client()).requireNone(keys, ttl, lately);
+        }
+        if (move.filter(MoveRecord::oldLeads).isEmpty()) {
+            GracePeriods.of(stores.next.client()).requireNone(keys, ttl, lately);
+        }
     }
 
     @Override

@@ -72,12 +72,12 @@ class ArchitectureTest {
         ARROWS.put(ROOT, List.of(INTERNAL));
         ARROWS.put(SPI, List.of(INTERNAL, ROOT));
         ARROWS.put(MOVING_CLIENT, List.of(INTERNAL, ROOT));
-        ARROWS.put(MOVE, List.of(ROOT, SPI, RECIPE, MOVING_CLIENT));
+        ARROWS.put(MOVE, List.of(INTERNAL, ROOT, SPI, RECIPE, MOVING_CLIENT));
         ARROWS.put(CLIENT, List.of(INTERNAL, ROOT, SPI, MOVING_CLIENT));
         ARROWS.put(RECIPE, List.of(INTERNAL, ROOT, SPI, CLIENT));
         ARROWS.put(WATCHDOG, List.of(ROOT, SPI, RECIPE));
         ARROWS.put(SQL, List.of(ROOT));
-        ARROWS.put(FENCING, List.of(ROOT, SPI, SQL, MOVING_CLIENT));
+        ARROWS.put(FENCING, List.of(INTERNAL, ROOT, SPI, SQL, MOVING_CLIENT));
         ARROWS.put(TESTING, List.of(INTERNAL, ROOT, SPI, CLIENT, RECORD_STORE));
         ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
         ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));

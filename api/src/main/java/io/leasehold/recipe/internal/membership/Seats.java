@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal.membership;
 
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * Numbered keys, each held by one participant, which others can find without a listing. Whoever reads the seats of the open {@link SeatBlocks} finds
- * everybody who sat during the whole call. Thread-safe.
+ * everybody who sat during the whole call. During a grace period, each read throws. Thread-safe.
  */
 public final class Seats {
 
@@ -139,6 +140,7 @@ public final class Seats {
     }
 
     private List<LeaseRecord> read(Supplier<Duration> timeToShrink) throws InterruptedException {
+        ConclusiveRead read = new ConclusiveRead(client, keys.spec());
         int lastRead = hasGrown ? SeatBlocks.LAST : 1;
         List<String> front = SeatBlocks.seats(0).mapToObj(slots::key).toList();
         Map<String, LeaseRecord> found = new HashMap<>(client.inspectAll(
@@ -159,6 +161,12 @@ public final class Seats {
         if (back.hasNext()) {
             seats.addAll(back.readAll().values());
         }
+        read.check(Stream.of(
+                        front.stream(),
+                        sizeKeys(1, isGrown ? SeatBlocks.LAST : 1).stream(),
+                        seats.stream().map(LeaseRecord::key))
+                .flatMap(part -> part)
+                .toList());
         shrinker.consider(open, seats, timeToShrink.get());
         return seats.stream().filter(RecipeKey::isAtWork).toList();
     }
@@ -173,9 +181,11 @@ public final class Seats {
 
     /** Reads the seats again, and returns the records that still name the same leases. */
     public List<LeaseRecord> stillTaken(List<LeaseRecord> seats) throws InterruptedException {
+        ConclusiveRead read = new ConclusiveRead(client, keys.spec());
         Map<Integer, LeaseRecord> now = new BatchReader(
                         client, slots::key, seats.stream().mapToInt(seat -> SlotAllocator.numberOf(seat.key())))
                 .readAll();
+        read.check(seats.stream().map(LeaseRecord::key).toList());
         return seats.stream()
                 .filter(seat -> now.getOrDefault(SlotAllocator.numberOf(seat.key()), seat)
                         .leaseId()

@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal.permits;
 
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
@@ -62,9 +63,12 @@ public final class PermitCountCheck {
         int unnoted = Math.min(Math.max(count.larger(), ALWAYS_READ), MOST_READ_WITHOUT_NOTE);
         int reach = noted.map(other -> Math.max(other.larger(), count.larger()))
                 .orElse(isInDoubt ? Math.max(unnoted, count.larger()) : unnoted);
-        Optional<Duration> pause = check(new BatchReader(slots.client, slots::key, IntStream.range(0, reach))
+        ConclusiveRead read = new ConclusiveRead(slots.client, keys.spec());
+        Collection<LeaseRecord> permits = new BatchReader(slots.client, slots::key, IntStream.range(0, reach))
                 .readAll()
-                .values());
+                .values();
+        read.check(permits.stream().map(LeaseRecord::key).toList());
+        Optional<Duration> pause = check(permits);
         boolean isNoteKept = !keys.spec().isShortLived() || count.larger() > ALWAYS_READ;
         if (pause.isEmpty() && !queue.namesLease() && (noted.isPresent() || isNoteKept)) {
             note();
