@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseRecord;
 import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.RecordCache.Known;
@@ -132,9 +133,19 @@ final class AcquireCall extends CasLoop<AcquireResult> {
                 transition.next().map(next -> protocol.inThisLife(record, signed(record, next), life)), result);
     }
 
-    /** Whether the caller has the key already. A turn does not count: the former server may have passed it on. */
+    /**
+     * Whether the caller has the key already: it repeats its request, or begins the rest of its minimum hold. A turn that is yet to be confirmed does not
+     * count, nor does a grant that was given up, because the former server may have passed the key on.
+     */
     private boolean isOfValidLease(LeaseRecord record) {
-        return isOfHolder(record) && record.leaseId().filter(attempts::issued).isPresent();
+        return names(record) ? attempts.issued(request.leaseId()) : beginsMinimumHold(record);
+    }
+
+    private boolean beginsMinimumHold(LeaseRecord record) {
+        return request.attributes().containsKey(LeaseSpec.MINIMUM_HOLD)
+                && record.leaseId()
+                        .filter(id -> attempts.issued(id) || attempts.waited(id))
+                        .isPresent();
     }
 
     private AcquireRequest requestFor(LeaseRecord record) {

@@ -79,7 +79,7 @@ final class GracePeriod implements GracePeriods {
         }
         Duration left = learn(record.key(), life, ttl, timeout)
                 .map(known -> left(known, ttl))
-                .orElse(Duration.ZERO); // the epoch is over, and the next one refuses a grant that names it
+                .orElse(MOMENT); // the epoch is over: a holder writes back, and a caller asks the next one
         if (!left.isZero()) {
             longestTtl.accumulateAndGet(ttl, Durations::max);
         }

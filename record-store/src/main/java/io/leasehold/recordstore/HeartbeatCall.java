@@ -105,8 +105,7 @@ final class HeartbeatCall extends CasLoop<HeartbeatResult> {
         Life life = store.life(key);
         boolean isNewLife = !life.equals(Life.ENDLESS)
                 && confirmedNanos.isPresent()
-                && confirmedNanos.getAsLong() - life.seenNanos() < 0
-                && attempts.issued(guard.leaseId());
+                && confirmedNanos.getAsLong() - life.seenNanos() < 0;
         return isNewLife && result instanceof Lost lost && lost.reason() == LossReason.MISSING
                 ? new Lost(LossReason.FAILED_OVER, lost.observed())
                 : result;

@@ -92,9 +92,10 @@ final class OwnAttempts {
         change(leaseId, own -> own.sent == null || sentNanos - own.sent > 0 ? own.sentAt(sentNanos) : own);
     }
 
-    /** When the last confirmed heartbeat of a lease of this process was sent, or else its grant. */
+    /** When the last confirmed heartbeat of a lease of this process was sent, or else its grant. A turn needs no request, so it counts from the join. */
     OptionalLong confirmedNanos(LeaseId leaseId) {
-        Long sent = of(leaseId).sent;
+        Own own = of(leaseId);
+        Long sent = own.sent == null ? own.joined : own.sent;
         return sent == null ? OptionalLong.empty() : OptionalLong.of(sent);
     }
 

@@ -97,8 +97,8 @@ enum Mutant {
             "recordstore/CasLoop.java", "&& graceLeft(record, life, record.queue().get(0).ttl()).isZero()", ""),
     OLD_TURN_CONFIRMED_IN_THE_GRACE_PERIOD(
             "recordstore/AcquireCall.java",
-            "isOfHolder(record) && record.leaseId().filter(attempts::issued).isPresent()",
-            "isOfHolder(record)"),
+            "names(record) ? attempts.issued(request.leaseId()) :",
+            "names(record) ||"),
     HOLD_REFUSED_IN_THE_GRACE_PERIOD("recordstore/AcquireCall.java", "&& !isOfValidLease(record)", ""),
     REFUSAL_RESTS_ON_A_REMEMBERED_RECORD(
             "recordstore/CasLoop.java", "if (isRead || InGracePeriod", "if (true || InGracePeriod"),
