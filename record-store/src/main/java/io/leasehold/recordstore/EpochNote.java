@@ -64,12 +64,12 @@ final class EpochNote {
             }
             Map<String, String> noted =
                     note.map(stored -> stored.record().attributes()).orElse(Map.of());
+            boolean isOfThisEpoch = life.name().equals(noted.get(EPOCH));
             // a note of a former epoch counts too, so that a second restart does not end the grace period
-            long byBoth = Math.min(origin.began(), timeIn(key, noted));
+            long byBoth = isOfThisEpoch ? timeIn(key, noted) : Math.min(origin.began(), timeIn(key, noted));
             boolean isNewTimeline =
                     !origin.timeline().isEmpty() && !origin.timeline().equals(noted.get(TIMELINE));
-            boolean isNews = isNewTimeline
-                    || (origin.loss() != Loss.UNKNOWN && !life.name().equals(noted.get(EPOCH)));
+            boolean isNews = isNewTimeline || (origin.loss() != Loss.UNKNOWN && !isOfThisEpoch);
             if (!isNews) {
                 return Optional.of(byBoth);
             }

@@ -14,7 +14,6 @@ import io.leasehold.Watch;
 import io.leasehold.internal.GracePeriods;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
-import io.leasehold.recordstore.RecordStore.Origin.Loss;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -58,9 +57,8 @@ final class GracePeriod implements GracePeriods {
      *
      * @param toldNanos when the origin had arrived
      * @param lostUntil no grant that the server lacks was made or extended after this time of its clock
-     * @param isFinal false as long as the note may move that time further back
      */
-    private record Known(Origin origin, long toldNanos, long lostUntil, boolean isFinal) {}
+    private record Known(Origin origin, long toldNanos, long lostUntil) {}
 
     GracePeriod(RecordStore store, LeaseClock clock, IdempotentRetries retries) {
         this.store = store;
@@ -134,40 +132,31 @@ final class GracePeriod implements GracePeriods {
     /** Empty if the epoch is over. */
     private Optional<Known> learn(String key, Life life, Duration ttl, Duration timeout) throws InterruptedException {
         Epoch epoch = new Epoch(life.name(), life.seenNanos());
-        Optional<Known> before = Optional.ofNullable(epochs.getIfPresent(epoch));
-        if (before.filter(known -> suffices(known, ttl)).isPresent()) {
-            return before;
+        Known before = epochs.getIfPresent(epoch);
+        if (before != null) {
+            return Optional.of(before);
         }
-        Deadline deadline = new Deadline(timeout, clock);
-        Optional<Known> learnt = RecordScan.answerOf("could not learn whether the server has lost grants", () -> {
-            Optional<Known> told = before.isPresent() ? before : ask(key, life, timeout);
-            if (told.isEmpty() || suffices(told.get(), ttl)) {
-                return told;
-            }
-            Known known = told.get();
-            return new EpochNote(store, retries, life, deadline)
-                    .lostUntil(known.origin())
-                    .map(until -> new Known(known.origin(), known.toldNanos(), until, true));
-        });
+        Optional<Known> learnt = RecordScan.answerOf(
+                "could not learn whether the server has lost grants",
+                () -> ask(key, life, new Deadline(timeout, clock)));
         learnt.ifPresent(known -> remember(epoch, known, ttl));
         return learnt;
     }
 
-    /** A client that knows more than a later one could find out always leaves the note. Others read it only while the epoch is young. */
-    private boolean suffices(Known known, Duration ttl) {
-        return known.isFinal()
-                || (known.origin().loss() == Loss.UNKNOWN
-                        && known.origin().timeline().isEmpty()
-                        && left(known, ttl).isZero());
-    }
-
-    private Optional<Known> ask(String key, Life life, Duration timeout) throws Exception {
-        return retries.send(timeout, left -> store.origin(key, life, left))
-                .map(origin -> new Known(origin, clock.nanoTime(), origin.began(), origin.loss() == Loss.IGNORED));
+    /** Reads the note however old the server is, because it may have run for long before it replaced another. */
+    private Optional<Known> ask(String key, Life life, Deadline deadline) throws Exception {
+        Optional<Origin> told = retries.send(deadline.timeout(), left -> store.origin(key, life, left));
+        long toldNanos = clock.nanoTime();
+        if (told.isEmpty() || told.get().began() == EpochNote.NOTHING_LOST) {
+            return told.map(origin -> new Known(origin, toldNanos, EpochNote.NOTHING_LOST));
+        }
+        return new EpochNote(store, retries, life, deadline)
+                .lostUntil(told.get())
+                .map(until -> new Known(told.get(), toldNanos, until));
     }
 
     private void remember(Epoch epoch, Known known, Duration ttl) {
-        epochs.asMap().merge(epoch, known, (first, second) -> first.isFinal() ? first : second);
+        epochs.asMap().putIfAbsent(epoch, known);
         if (!left(known, ttl).isZero() && logged.add(epoch)) {
             LOG.warn(
                     "the server has restarted or taken over, and may have lost grants. A grace period has begun, which is no outage:"
@@ -189,7 +178,6 @@ final class GracePeriod implements GracePeriods {
                 .map(known -> known.origin().whyNoGracePeriod())
                 .filter(why -> !why.isEmpty());
         Duration left = epochs.asMap().values().stream()
-                .filter(Known::isFinal)
                 .map(known -> left(known, ttl))
                 .reduce(Duration.ZERO, Durations::max);
         return new Status(left, whyNever);

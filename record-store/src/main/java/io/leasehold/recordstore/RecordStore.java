@@ -563,7 +563,8 @@ public interface RecordStore extends AutoCloseable {
     /**
      * How a life began. Times are microseconds on the server's clock.
      *
-     * @param began a time at which the life had begun. It may be too late, but never too early
+     * @param began a time at which the life had begun. It may be too late. If it is too early, because the server ran before it replaced
+     *     another, only a note tells of the loss. Zero if the server has lost nothing and has no note
      * @param now when the server told this, or earlier
      * @param timeline changes with each takeover and outlasts a restart; empty if the server has none. One that no client has noted shows a loss
      * @param whyNoGracePeriod for operators, with {@link Loss#IGNORED}; empty if there is nothing to say

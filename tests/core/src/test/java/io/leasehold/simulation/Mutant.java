@@ -107,8 +107,8 @@ enum Mutant {
             "recordstore/EpochNote.java", "Optional.of(byBoth)", "Optional.of(byBoth == 0 ? 0 : origin.began())"),
     NOTE_OF_A_FORMER_EPOCH_IGNORED(
             "recordstore/EpochNote.java",
-            "timeIn(key, noted));",
-            "life.name().equals(noted.get(EPOCH)) ? timeIn(key, noted) : 0);"),
+            ": Math.min(origin.began(), timeIn(key, noted));",
+            ": 0;"),
     NO_WRITE_BACK("recordstore/HeartbeatCall.java", "if (granted.isEmpty() ||", "if (true ||"),
     WRITE_BACK_WITHOUT_A_GRACE_PERIOD(
             "recordstore/HeartbeatCall.java", "|| graceLeft(found, store.life(key), guard.ttl()).isZero()", ""),
