@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.internal.Stay;
 import io.leasehold.internal.Internal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -47,11 +48,7 @@ public final class LeaseSpec {
         private Duration minimumHold = Duration.ZERO;
         private Optional<Duration> atMostFor = Optional.empty();
         private Duration lockDelay = Duration.ZERO;
-        private boolean waitsOutDeadHolder;
-        private boolean waitsOutGracePeriod;
-        private boolean waitsOutByDefault = true;
-        private boolean takesFinishedHold;
-        private boolean waitsOutFinishedHold;
+        private Stay stay = Stay.DEFAULT;
         private boolean isShortLived;
         private Consumer<LeaseRecord> onHeldByOther = record -> {};
 
@@ -73,11 +70,7 @@ public final class LeaseSpec {
         copy.minimumHold = values.minimumHold;
         copy.atMostFor = values.atMostFor;
         copy.lockDelay = values.lockDelay;
-        copy.waitsOutDeadHolder = values.waitsOutDeadHolder;
-        copy.waitsOutGracePeriod = values.waitsOutGracePeriod;
-        copy.waitsOutByDefault = values.waitsOutByDefault;
-        copy.takesFinishedHold = values.takesFinishedHold;
-        copy.waitsOutFinishedHold = values.waitsOutFinishedHold;
+        copy.stay = values.stay;
         copy.isShortLived = values.isShortLived;
         copy.onHeldByOther = values.onHeldByOther;
         change.accept(copy);
@@ -115,48 +108,15 @@ public final class LeaseSpec {
 
         /** For a call that must not stay beyond its timeout. */
         public static LeaseSpec withoutStay(LeaseSpec spec) {
-            return spec.with(values -> {
-                values.waitsOutDeadHolder = false;
-                values.waitsOutGracePeriod = false;
-                values.waitsOutByDefault = false;
-                values.waitsOutFinishedHold = false;
-            });
+            return withStay(spec, stayOf(spec).never());
         }
 
-        /** Lets a derived spec stay beyond its timeout whenever the application's spec would. */
-        public static LeaseSpec waitingAs(LeaseSpec whole, LeaseSpec derived) {
-            return derived.with(part -> {
-                part.waitsOutDeadHolder = whole.values.waitsOutDeadHolder;
-                part.waitsOutGracePeriod = whole.values.waitsOutGracePeriod;
-                part.waitsOutByDefault = whole.values.waitsOutByDefault;
-                part.takesFinishedHold = whole.values.takesFinishedHold;
-                part.waitsOutFinishedHold = whole.values.waitsOutFinishedHold;
-            });
+        public static LeaseSpec withStay(LeaseSpec spec, Stay stay) {
+            return spec.with(values -> values.stay = stay);
         }
 
-        /** As {@link LeaseSpec#waitOutDeadHolder}, but without the stay for a grace period, which would block every call of a service at once. */
-        public static LeaseSpec waitingOnlyForDeadHolder(LeaseSpec spec) {
-            return spec.with(values -> values.waitsOutDeadHolder = true);
-        }
-
-        /** Whether a call stays beyond its timeout until a grace period ends. */
-        public static boolean waitsOutGracePeriod(LeaseSpec spec) {
-            return spec.values.waitsOutGracePeriod;
-        }
-
-        /** Whether a call may stay for a dead holder although the spec does not ask for that. Not with a minimum hold, and not for a part. */
-        public static boolean waitsOutByDefault(LeaseSpec spec) {
-            return spec.values.waitsOutByDefault && !spec.values.takesFinishedHold;
-        }
-
-        /** Whether one ttl of watching suffices for a minimum hold that should have ended. True for a spec with a hold, and for its parts. */
-        public static boolean takesFinishedHold(LeaseSpec spec) {
-            return spec.values.takesFinishedHold;
-        }
-
-        /** Whether a call stays beyond its timeout for that ttl. A part does so only after {@link #waitingAs}. */
-        public static boolean waitsOutFinishedHold(LeaseSpec spec) {
-            return spec.values.waitsOutFinishedHold;
+        public static Stay stayOf(LeaseSpec spec) {
+            return spec.values.stay;
         }
 
         /** Undoes {@link LeaseSpec#shortLived}. */
@@ -299,8 +259,7 @@ public final class LeaseSpec {
     public LeaseSpec minimumHold(Duration minimumHold) {
         return with(values -> {
             values.minimumHold = minimumHold;
-            values.takesFinishedHold = !Duration.ZERO.equals(minimumHold);
-            values.waitsOutFinishedHold = values.takesFinishedHold;
+            values.stay = values.stay.withMinimumHold(minimumHold);
         });
     }
 
@@ -346,10 +305,7 @@ public final class LeaseSpec {
      * period, where other calls throw {@link LeaseUnavailableException}.
      */
     public LeaseSpec waitOutDeadHolder() {
-        return with(values -> {
-            values.waitsOutDeadHolder = true;
-            values.waitsOutGracePeriod = true;
-        });
+        return with(values -> values.stay = values.stay.atLeast(Stay.Reach.GRACE_PERIOD));
     }
 
     /**
@@ -433,7 +389,7 @@ public final class LeaseSpec {
 
     /** Whether {@link #waitOutDeadHolder} was set. */
     public boolean waitsOutDeadHolder() {
-        return values.waitsOutDeadHolder;
+        return values.stay.reaches(Stay.Reach.DEAD_HOLDER);
     }
 
     /** Whether {@link #shortLived} was set. */

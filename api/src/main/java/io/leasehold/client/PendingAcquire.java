@@ -1,5 +1,6 @@
 package io.leasehold.client;
 
+import io.leasehold.internal.Stay;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Durations;
 import io.leasehold.HolderId;
@@ -185,7 +186,7 @@ final class PendingAcquire {
 
     /** A caller that has seen a hold begin measures all of it, and so needs no wall clock. */
     private boolean takesFinishedHold() {
-        return waitsOutHolder() || (LeaseSpec.Copies.takesFinishedHold(spec) && turns.missedTurns() == 0);
+        return waitsOutHolder() || (Stay.of(spec).takesFinishedHold() && turns.missedTurns() == 0);
     }
 
     /** What is left of the caller's timeout, in nanoseconds; not positive once it has ended. */

@@ -2,7 +2,6 @@ package io.leasehold.internal;
 
 import io.leasehold.Durations;
 import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import java.time.Duration;
 import java.util.Objects;
@@ -55,11 +54,6 @@ public final class InGracePeriod extends Exception {
                 .filter(InGracePeriod.class::isInstance)
                 .map(InGracePeriod.class::cast)
                 .findFirst();
-    }
-
-    /** {@return the grace period that has caused this error, if a call with this spec stays until its end} */
-    public static Optional<InGracePeriod> toStayFor(LeaseSpec spec, @Nullable Throwable error) {
-        return LeaseSpec.Copies.waitsOutGracePeriod(spec) ? causeOf(error) : Optional.empty();
     }
 
     public Duration left() {

@@ -18,14 +18,11 @@ public record SuspectedDeadHolder(LeaseRecord seen, Duration longestStay) {
     private static final Duration SLACK = Duration.ofSeconds(2);
     private static final Duration AFTER_GRACE_PERIOD = Duration.ofSeconds(10);
 
-    /** The longest ttl of a holder, with its lock delay, that a caller waits out although its spec does not ask for that. */
-    private static final Duration LONGEST_UNASKED = Duration.ofMinutes(1);
-
     /** Empty if a caller with this spec does not stay, because the holder seems to be alive or because the spec does not allow it. */
     public static Optional<SuspectedDeadHolder> of(LeaseRecord record, LeaseSpec spec, LeaseClock clock) {
         Instant now = Instant.ofEpochMilli(clock.wallMillis());
         boolean isTaken = record.namesLease() || record.reservedFor().isPresent();
-        if (!isTaken || seemsAlive(record, now) || !mayStay(spec, record, clock, now)) {
+        if (!isTaken || seemsAlive(record, now) || !Stay.of(spec).isForSilent(record, clock, now)) {
             return Optional.empty();
         }
         // the reservation for an operator's successor may follow the lease, or the server may restart once
@@ -45,17 +42,6 @@ public record SuspectedDeadHolder(LeaseRecord seen, Duration longestStay) {
         return !FailureDetector.isOverdue(record, now)
                 && record.expiresAt()
                         .isBefore(now.plus(record.ttl().multipliedBy(2)).plus(SLACK));
-    }
-
-    private static boolean mayStay(LeaseSpec spec, LeaseRecord record, LeaseClock clock, Instant now) {
-        if (spec.waitsOutDeadHolder()) {
-            return true;
-        } else if (FailureDetector.isMinimumHold(record)) { // a caller with a fast clock would cut it short
-            return LeaseSpec.Copies.waitsOutFinishedHold(spec) && FailureDetector.isOverdue(record, now);
-        }
-        return LeaseSpec.Copies.waitsOutByDefault(spec)
-                && clock instanceof RunningClock
-                && record.ttl().compareTo(LONGEST_UNASKED) <= 0;
     }
 
     /** Whether there has been a heartbeat or a grant since. */

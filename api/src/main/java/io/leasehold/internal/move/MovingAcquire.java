@@ -1,5 +1,6 @@
 package io.leasehold.internal.move;
 
+import io.leasehold.internal.Stay;
 import io.leasehold.Durations;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
@@ -133,13 +134,13 @@ final class MovingAcquire {
 
     /** A part that is given back unused must not keep the key. */
     private LeaseSpec withoutMinimumHold() {
-        return LeaseSpec.Copies.waitingAs(spec, spec.minimumHold(Duration.ZERO));
+        return LeaseSpec.Copies.withStay(spec.minimumHold(Duration.ZERO), Stay.of(spec));
     }
 
     /** The limits begin when the caller has both parts, and its listener hears of the holder in the old store. */
     private LeaseSpec forNewStore() {
         LeaseSpec part = LeaseSpec.Copies.partOf(spec, spec.key()).onHeldByOther(this::reportLater);
-        part = LeaseSpec.Copies.waitingAs(spec, part);
+        part = LeaseSpec.Copies.withStay(part, Stay.of(spec));
         return spec.reclaims() ? part.reclaimAs(holder) : part.holder(holder);
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal;
 
+import io.leasehold.internal.Stay;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
@@ -64,7 +65,7 @@ public final class Waits {
 
     /** The pause until a step that has failed is repeated. Throws what the caller gets if it is not. */
     public static Duration pauseAfter(RuntimeException error, LeaseSpec spec, Deadline wait, Backoff backoff) {
-        Optional<InGracePeriod> grace = InGracePeriod.toStayFor(spec, error);
+        Optional<InGracePeriod> grace = Stay.of(spec).forGracePeriod(error);
         if (grace.isPresent()) {
             return Durations.min(backoff.next(), grace.get().left());
         }

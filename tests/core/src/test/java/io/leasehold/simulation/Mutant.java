@@ -121,8 +121,8 @@ enum Mutant {
     NO_SHARED_HEARTBEAT_AT_A_NEW_EPOCH("client/HeldLeases.java", "keepAlive.heartbeatGroupsNow();", ""),
     IDLE_CLIENT_LEAVES_NO_NOTE(
             "client/ProviderConnection.java", "threads.request(() -> learnGracePeriod(periods));", ""),
-    NOBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "toStayFor(caller.spec, error)", "causeOf(null)"),
-    EVERYBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "toStayFor(caller.spec, error)", "causeOf(error)"),
+    NOBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "forGracePeriod(error)", "forGracePeriod(null)"),
+    EVERYBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "Stay.of(caller.spec)", "Stay.of(caller.spec.waitOutDeadHolder())"),
     // see TermSchedules
     LOWEST_TERM_NOT_FOLLOWED("client/Terms.java", "spec.followsLowestTerm() ? known.get() : own", "own"),
     NAMED_TERM_FOLLOWS_THE_LOWEST(

@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal.slots;
 
+import io.leasehold.internal.Stay;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
@@ -64,7 +65,7 @@ public record DerivedKeys(LeaseSpec spec, Kind kind, Set<Part> lasting) {
 
     /** Adds what the application has said about waiting. */
     public LeaseSpec waiting(LeaseSpec derived) {
-        return LeaseSpec.Copies.waitingAs(spec, derived.onHeldByOther(spec.onHeldByOther()));
+        return LeaseSpec.Copies.withStay(derived.onHeldByOther(spec.onHeldByOther()), Stay.of(spec));
     }
 
     /** The application gets the lease now: its minimum hold and its limit begin. Releases it if that fails. */

@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal.slots;
 
+import io.leasehold.internal.Stay;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Capability;
 import io.leasehold.Lease;
@@ -164,7 +165,7 @@ public final class SlotAllocator {
 
     /** Whether the record is a minimum hold that should have ended, and the spec lets a call stay for that. */
     public boolean staysForHold(LeaseRecord held) {
-        return LeaseSpec.Copies.waitsOutFinishedHold(keys.spec())
+        return Stay.of(keys.spec()).awaitsFinishedHold()
                 && FailureDetector.isFinishedHold(
                         held, Instant.ofEpochMilli(client.clock().wallMillis()));
     }
