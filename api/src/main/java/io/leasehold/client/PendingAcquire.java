@@ -43,8 +43,8 @@ final class PendingAcquire {
     final HolderId holder;
     private final Deadline deadline;
 
-    /** What the application has asked for, also during a stay. */
-    private final Duration ownTimeout;
+    /** How long the application waits for another holder, also after a stay. Zero for a single try, whose timeout is only for the store's answer. */
+    private final Duration maxWait;
 
     final long calledAt;
     private final ValidityClock clock;
@@ -94,9 +94,15 @@ final class PendingAcquire {
     private @Nullable BlockingQueue<Runnable> tries;
 
     /** Refuses what does not fit together before any traffic (rules 13.2, 13.3). */
-    PendingAcquire(LeaseSpec spec, Duration timeout, ProviderTraits traits, HolderId ofClient, ValidityClock clock) {
+    PendingAcquire(
+            LeaseSpec spec,
+            Duration timeout,
+            Duration maxWait,
+            ProviderTraits traits,
+            HolderId ofClient,
+            ValidityClock clock) {
         this.deadline = clock.deadlineAfter(timeout);
-        this.ownTimeout = timeout;
+        this.maxWait = maxWait;
         this.spec = spec;
         this.timing = Timing.of(spec, traits);
         long term = spec.term().getAsLong();
@@ -120,8 +126,8 @@ final class PendingAcquire {
         this.holder = caller.holder;
         this.clock = caller.clock;
         this.calledAt = caller.calledAt;
-        this.ownTimeout = caller.ownTimeout;
-        this.deadline = clock.deadlineAfter(silentHolder == null ? ownTimeout : silentHolder.longestStay());
+        this.maxWait = caller.maxWait;
+        this.deadline = clock.deadlineAfter(silentHolder == null ? maxWait : silentHolder.longestStay());
         this.turns = new TurnStatistics(clock);
         this.silentHolder = silentHolder;
         this.staysForGracePeriod = staysForGracePeriod;
@@ -140,7 +146,7 @@ final class PendingAcquire {
 
     /** The wait for another holder, which a grace period has used up. Empty if this is not the stay for one, or if the caller does not wait. */
     Optional<PendingAcquire> waitAfterGracePeriod() {
-        return staysForGracePeriod && ownTimeout.compareTo(Duration.ZERO) > 0
+        return staysForGracePeriod && maxWait.compareTo(Duration.ZERO) > 0
                 ? Optional.of(new PendingAcquire(this, null, false))
                 : Optional.empty();
     }
