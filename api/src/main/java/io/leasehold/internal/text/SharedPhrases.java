@@ -1,8 +1,5 @@
 package io.leasehold.internal.text;
 
-import io.leasehold.Capability;
-import io.leasehold.ProviderTraits;
-
 /**
  * Defines each phrase by which one module recognises a message of another. The public API carries these causes only as text, so writer and reader both
  * take the phrase from here. The rest of a message can then be reworded without a change of behaviour.
@@ -32,9 +29,4 @@ public final class SharedPhrases {
     public static final String UNPREPARED_GATE_TABLE = "table leasehold_gate";
 
     private SharedPhrases() {}
-
-    /** Whether the store tells a new client how old a lease is, as Redis and SQL do by default. */
-    public static boolean usesServerClock(ProviderTraits traits) {
-        return traits.withdrawn().getOrDefault(Capability.CLOCK_FREE_EXPIRY, "").contains(USES_SERVER_CLOCK);
-    }
 }

@@ -8,7 +8,6 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
-import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.ManualClock;
@@ -33,7 +32,7 @@ class RareJobsTest {
 
     private final ManualClock clock = new ManualClock();
     private ScriptedProvider store = new ScriptedProvider(
-            clock, WITHOUT_SERVER_CLOCK.withdraw(Capability.CLOCK_FREE_EXPIRY, SharedPhrases.USES_SERVER_CLOCK));
+            clock, WITHOUT_SERVER_CLOCK.withdraw(Capability.CLOCK_FREE_EXPIRY, "in any words"));
     private UnaryOperator<LeaseSpec> specs = spec -> spec;
     private String cron = NIGHTLY;
 

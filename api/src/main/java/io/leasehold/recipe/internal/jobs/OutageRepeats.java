@@ -1,5 +1,6 @@
 package io.leasehold.recipe.internal.jobs;
 
+import io.leasehold.internal.StoreTraits;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
@@ -71,9 +72,9 @@ public final class OutageRepeats {
         return !frameworkStops.isDone() && !client.isClosed() && !end.isOver() && !isKnownToForget(client.traits());
     }
 
-    /** A store that restarts empty has forgotten a run that another instance has begun. A client that is not connected yet withdraws every capability. */
+    /** A store that restarts empty has forgotten a run that another instance has begun. */
     private static boolean isKnownToForget(ProviderTraits traits) {
-        return traits.withdrawn().size() < Capability.values().length
+        return StoreTraits.areKnown(traits)
                 && !traits.capabilities().contains(Capability.SURVIVES_RESTART);
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.startup;
 
+import io.leasehold.internal.StoreTraits;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
@@ -51,7 +52,7 @@ public final class StoreLimits {
         if (client.isLockService()) {
             requirePlainLock(spec, user);
         }
-        boolean isConnected = traits.withdrawn().size() < Capability.values().length;
+        boolean isConnected = StoreTraits.areKnown(traits);
         Duration minimum = isConnected ? traits.smallestTtl() : FALLBACK_MIN_TTL;
         if (spec.ttl().compareTo(minimum) < 0) {
             throw new LeaseSetupException(
