@@ -86,10 +86,11 @@ final class Acquirer {
     private @Nullable HeldLease tryFor(PendingAcquire caller, boolean waits) throws InterruptedException {
         calls.requireNotClosed(); // again, now that close() waits for this call
         String key = caller.spec.key();
-        Reclaim reclaim = Reclaim.NEVER;
+        LeaseRecord toReclaim = null;
         LeaseRecord changed = null;
         for (int tries = 0; tries < ATTEMPTS && (tries == 0 || !caller.isOverdue()); tries++) {
-            Attempt attempt = next(caller, reclaim, waits && reclaim == Reclaim.NEVER);
+            Attempt attempt = next(caller, toReclaim, waits && toReclaim == null);
+            toReclaim = null; // each answer is judged anew: the next holder may be another caller of this client
             boolean keepsPlace = false;
             try {
                 AcquireResult result = sendToOpenStore(attempt);
@@ -117,7 +118,7 @@ final class Acquirer {
                     if (attempt.termIsUnpublished(record)) {
                         continue;
                     }
-                    if (reclaim == Reclaim.OWN_HOLDER || !mayReclaim(caller, record)) {
+                    if (attempt.request.reclaim() == Reclaim.OWN_HOLDER || !mayReclaim(caller, record)) {
                         if (!keepsPlace) {
                             refused(
                                     attempt,
@@ -128,7 +129,7 @@ final class Acquirer {
                         caller.refused(held);
                         return null;
                     }
-                    reclaim = Reclaim.OWN_HOLDER;
+                    toReclaim = record;
                 }
             } catch (LeaseUnavailableException e) {
                 keepsPlace = attempt.request.turn().isLater() && !attempt.isGivenUp; // surely nothing changed
@@ -165,9 +166,10 @@ final class Acquirer {
     /**
      * The attempt to send now: the one that has a place in the queue of the record, or a new one.
      *
+     * @param toReclaim the attempt may replace the lease of this record, and no later one
      * @param queues whether the caller waits, so that the attempt may take a place
      */
-    private Attempt next(PendingAcquire caller, Reclaim reclaim, boolean queues) {
+    private Attempt next(PendingAcquire caller, @Nullable LeaseRecord toReclaim, boolean queues) {
         LeaseSpec spec = caller.spec;
         long term = terms.termOf(spec); // the application's code: if it fails, the caller keeps its place
         Attempt inQueue = queues ? caller.place.getAndSet(null) : null;
@@ -182,11 +184,11 @@ final class Acquirer {
         AcquireRequest request = new AcquireRequest(
                 spec.key(),
                 leaseIds.get(),
-                keys.seen(spec.key()).generation(),
+                toReclaim == null ? keys.seen(spec.key()).generation() : toReclaim.generation(),
                 caller.holder,
                 caller.timing.publishedTtl(),
                 term,
-                reclaim,
+                toReclaim == null ? Reclaim.NEVER : Reclaim.OWN_HOLDER,
                 RecordAttributes.of(spec),
                 queues && !caller.waitsOutHolder() ? Turn.JOIN : Turn.NONE,
                 queues ? caller.patience() : caller.updated(Patience.ENDLESS));
@@ -378,7 +380,7 @@ final class Acquirer {
 
     /** The first attempt of a caller without a place, for a release to send. */
     Attempt joining(PendingAcquire caller) {
-        return next(caller, Reclaim.NEVER, true);
+        return next(caller, null, true);
     }
 
     /** The caller's next try takes the answer. If there is no such try, the attempt is given up as any other that has a place. */
