@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>The calling thread sends an attempt with a new lease id. The client notes the time before it sends the request.
  *   <li>If the answer is lost, it sends the same attempt again (rule 10.5). If no answer comes, it gives the attempt up, so that nothing of it remains
- *       (rule 10.6).
+ *       (rule 10.6). If a later attempt finds its grant before that has succeeded, it takes the key back.
  *   <li>A grant becomes a lease if its window is still open, and if its token is above all that were seen before.
  *   <li>If somebody else has the key, {@link Waiters} puts the caller into the {@link WaitQueue} of the key. Only the first caller there sends requests, and has a place in the
  *       queue of the record. So clients take turns however many threads they have (rules 9.1 to 9.5).
@@ -107,7 +107,7 @@ final class Acquirer {
                     changed = spent.record();
                     refused(attempt, Outcome.SPENT, "generation " + changed.generation());
                     keys.see(changed);
-                    if (caller.meetsLivingHolder(changed)) {
+                    if (caller.meetsLivingHolder(changed) && !releaser.givenUp.hasLastGrant(changed, caller.holder)) {
                         break;
                     }
                 } else if (result instanceof HeldByOther held) {
@@ -118,7 +118,7 @@ final class Acquirer {
                     if (attempt.termIsUnpublished(record)) {
                         continue;
                     }
-                    if (attempt.request.reclaim() == Reclaim.OWN_HOLDER || !mayReclaim(caller, record)) {
+                    if (attempt.request.reclaim() == Reclaim.OWN_HOLDER || !mayReclaim(attempt, record)) {
                         if (!keepsPlace) {
                             refused(
                                     attempt,
@@ -145,6 +145,10 @@ final class Acquirer {
         if (changed == null) {
             throw new LeaseUnavailableException("'" + key + "' changed hands during each try; none was granted");
         }
+        if (releaser.givenUp.hasLastGrant(changed, caller.holder)) {
+            throw new LeaseUnavailableException(
+                    "'" + key + "' had a grant that this client has given up, and no time was left to replace it");
+        }
         // others were granted the key during each try, so it is theirs as much as if one of them had kept it
         caller.refused(new HeldByOther(changed, Duration.ZERO));
         return null;
@@ -155,8 +159,13 @@ final class Acquirer {
         return granted.lasts().compareTo(granted.guard().ttl()) < 0;
     }
 
-    /** Only a predecessor's lease, never one that this JVM issued, and only before this client held the key itself. */
-    private boolean mayReclaim(PendingAcquire caller, LeaseRecord record) {
+    private boolean mayReclaim(Attempt attempt, LeaseRecord record) {
+        return isOfPredecessor(attempt.caller, record)
+                || (releaser.givenUp.blocksOnly(attempt, record) && !provider.isLockService());
+    }
+
+    /** Never a lease that this JVM issued, and only before this client held the key itself. */
+    private boolean isOfPredecessor(PendingAcquire caller, LeaseRecord record) {
         return caller.spec.reclaims()
                 && !keys.seen(record.key()).grantedHere()
                 && record.holder().filter(caller.holder::equals).isPresent()
