@@ -2,6 +2,7 @@ package io.leasehold.client;
 
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
@@ -62,6 +63,11 @@ public final class SimulatedClientCode implements ClientCode {
         StoreFeatures.Builder features =
                 StoreFeatures.builder().oneServer(true).repeatAfter(SocketException.class::isInstance);
         return createsFirst ? features.createFirst() : features;
+    }
+
+    @Override
+    public void forget(LeaseId lease) {
+        KeyCache.freed(lease);
     }
 
     @Override

@@ -77,9 +77,16 @@ final class Application {
             chosen = chosen.attributes(Map.of("address", "\u5730\"".repeat((int) chance.among(4, 100))));
         }
         if (chance.of(0.2) && !isShortLived) {
-            chosen = chosen.reclaimAs(HolderId.of("stable-" + number));
+            chosen = chosen.reclaimAs(HolderId.of("stable-" + numberOfName()));
         }
         return chosen.onHeldByOther(record -> world.count("refusals told to a listener"));
+    }
+
+    /** The threads of a process share their name, unless a release runs in this world whose threads reclaim from each other. */
+    private int numberOfName() {
+        int first = number - number % scenario.threads;
+        boolean isShared = first < number && world.code.size() == 1 && mayShareProcessOf(world.applications.get(first));
+        return isShared ? first : number;
     }
 
     /** Whether each of its processes waits out each dead holder unasked. */

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
@@ -27,6 +28,9 @@ public interface ClientCode {
             boolean createsFirst,
             int requests,
             BiConsumer<CompletableFuture<Void>, Duration> await);
+
+    /** The process of this lease has crashed. All processes share one JVM here, and no client would reclaim a lease that its JVM knows. */
+    void forget(LeaseId lease);
 
     /** Closes a client without blocking. {@code lastStep} gets the last step as soon as that may run. */
     void close(LeaseClient client, Consumer<Runnable> lastStep);

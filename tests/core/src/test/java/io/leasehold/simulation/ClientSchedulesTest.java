@@ -14,13 +14,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Plays {@link TermSchedules}, {@link AdmissionSchedules} and {@link FailoverSchedules}. Today's code must keep all promises, and each mutant must break the one that is named for it. */
+/** Plays the directed schedules. Today's code must keep all promises, and each mutant must break the one that is named for it. */
 @NullMarked
 @Tag("integration")
 class ClientSchedulesTest {
 
     static Stream<Schedule> schedules() {
-        return Stream.of(TermSchedules.all(), AdmissionSchedules.all(), FailoverSchedules.all())
+        return Stream.of(TermSchedules.all(), AdmissionSchedules.all(), FailoverSchedules.all(), RecipeFailoverSchedules.all(), OwnGrantSchedules.all())
                 .flatMap(all -> all);
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
@@ -62,6 +63,26 @@ final class FailoverSchedules {
                         Map.of(
                                 Mutant.NO_WRITE_BACK, Check.LOSS,
                                 Mutant.REFUSAL_RESTS_ON_A_REMEMBERED_RECORD, Check.ERROR)),
+                schedule(
+                        "a forgotten holder has its key from the queue",
+                        FailoverSchedules::forgottenTurn,
+                        Map.of(Mutant.TURN_NOT_WRITTEN_BACK, Check.LOSS)),
+                schedule(
+                        "the epoch ends while a forgotten holder asks how it began",
+                        FailoverSchedules::epochEndsDuringQuestion,
+                        Map.of(Mutant.EPOCH_THAT_IS_OVER_HAS_NO_GRACE_PERIOD, Check.LOSS)),
+                schedule(
+                        "a job from the queue ends just after a failover",
+                        FailoverSchedules::turnEndsAfterFailover,
+                        Map.of(Mutant.HOLD_OF_A_TURN_REFUSED_IN_THE_GRACE_PERIOD, Check.MINIMUM_HOLD)),
+                schedule(
+                        "a server that has run for long replaces another",
+                        FailoverSchedules::oldServerReplacesAnother,
+                        Map.of(Mutant.AGE_OF_THE_SERVER_OVERRIDES_THE_NOTE, Check.TWO_HOLDERS)),
+                schedule(
+                        "a key without a record is revoked before the write-back",
+                        FailoverSchedules::absentKeyIsRevoked,
+                        Map.of(Mutant.REVOCATION_FINDS_NOBODY_IN_THE_GRACE_PERIOD, Check.REVOCATION)),
                 schedule(
                         "the grace period is off",
                         FailoverSchedules::gracePeriodIsOff,
@@ -126,12 +147,7 @@ final class FailoverSchedules {
     }
 
     private static World play(Script script, ClientCode code) {
-        Scenario scenario = new Scenario();
-        scenario.hasAges = true;
-        scenario.canCreate = true;
-        scenario.addShortcuts();
-        scenario.hasGracePeriod = true;
-        World world = World.of(scenario, code);
+        World world = World.of(Scenario.withGracePeriod(), code);
         world.progress.disturb(Scenario.FOREVER);
         return world.play(() -> {
             try {
@@ -156,12 +172,6 @@ final class FailoverSchedules {
         return lease.getNow(null);
     }
 
-    private void expect(boolean isTrue, Check check, String what) {
-        if (!isTrue) {
-            world.fail(check, "expected: %s", what);
-        }
-    }
-
     private void serverClockSteps() {
         hold(world.node("holder"));
         stepBeforeNewClient();
@@ -178,7 +188,7 @@ final class FailoverSchedules {
         world.server.stepClockAlone(3_600);
         CompletableFuture<Lease> next = use(world.node("new"), SPEC);
         world.time.pass(2 * TTL);
-        expect(!next.isDone(), Check.TWO_HOLDERS, "the new client waits");
+        world.expect(!next.isDone(), Check.TWO_HOLDERS, "the new client waits");
     }
 
     private void newClientIsAhead() {
@@ -187,7 +197,7 @@ final class FailoverSchedules {
         ahead.machine.stepWallClock(3_600);
         CompletableFuture<Lease> next = use(ahead, SPEC);
         world.time.pass(2 * TTL);
-        expect(!next.isDone(), Check.TWO_HOLDERS, "the new client waits");
+        world.expect(!next.isDone(), Check.TWO_HOLDERS, "the new client waits");
     }
 
     private void runningClientIsBehind() throws InterruptedException {
@@ -197,7 +207,7 @@ final class FailoverSchedules {
         hold(holder);
         holder.crash();
         world.time.pass(1.1 * TTL);
-        expect(behind.client.tryAcquire(SPEC).isPresent(), Check.RECOVERY, "one try gets the dead holder's key");
+        world.expect(behind.client.tryAcquire(SPEC).isPresent(), Check.RECOVERY, "one try gets the dead holder's key");
     }
 
     /** Another server takes over without the writes of the last seconds. */
@@ -216,7 +226,7 @@ final class FailoverSchedules {
     private void expectGrantAfterGracePeriod(Node rival) {
         CompletableFuture<Lease> next = use(rival, SPEC);
         world.time.pass(1.05 * TTL);
-        expect(next.isDone(), Check.RECOVERY, "the rival has the key after one ttl");
+        world.expect(next.isDone(), Check.RECOVERY, "the rival has the key after one ttl");
     }
 
     private void forgottenHolderIsCutOff() {
@@ -236,24 +246,87 @@ final class FailoverSchedules {
         world.time.pass(0.3 * TTL);
 
         LeaseRecord record = world.server.record(World.KEY);
-        expect(record.generation() == held.getNow(null).token().generation(), Check.LOSS, "the token stays");
-        expect(record.attributes().containsKey("address"), Check.LOSS, "the attributes stay");
+        world.expect(record.generation() == held.getNow(null).token().generation(), Check.LOSS, "the token stays");
+        world.expect(record.attributes().containsKey("address"), Check.LOSS, "the attributes stay");
         try {
-            expect(rival.client.tryAcquire(SPEC).isEmpty(), Check.TWO_HOLDERS, "the rival is refused");
+            world.expect(rival.client.tryAcquire(SPEC).isEmpty(), Check.TWO_HOLDERS, "the rival is refused");
         } catch (LeaseUnavailableException e) {
             world.fail(Check.ERROR, "the key has a holder, but %s", e);
         }
         world.time.pass(2 * TTL);
-        expect(held.getNow(null).isHeld(), Check.LOSS, "the lease goes on");
+        world.expect(held.getNow(null).isHeld(), Check.LOSS, "the lease goes on");
+    }
+
+    /** The turn comes so soon that the waiter sends no request for it. */
+    private Lease takeTurn(LeaseSpec spec) throws InterruptedException {
+        Lease first = world.node("first").client.tryAcquire(SPEC).orElseThrow();
+        CompletableFuture<Lease> turn = use(world.node("waiter"), spec);
+        world.time.pass(0.1);
+        first.release();
+        world.time.pass(0.1);
+        world.expect(!world.server.record(World.KEY).claim().isZero(), Check.ERROR, "the turn is not confirmed");
+        return turn.getNow(null);
+    }
+
+    private void forgottenTurn() throws InterruptedException {
+        Lease turn = takeTurn(SPEC);
+        failOver(1);
+        world.time.pass(2 * TTL);
+        world.expect(turn.isHeld(), Check.LOSS, "the lease goes on");
+    }
+
+    private void turnEndsAfterFailover() throws InterruptedException {
+        Lease job = takeTurn(SPEC.minimumHold(Duration.ofMinutes(1)));
+        failOver(1e-3);
+        world.safety.ended(job);
+        job.close();
+        world.expect(LeaseRules.isMinimumHold(world.server.record(World.KEY)), Check.MINIMUM_HOLD, "the hold is kept");
+    }
+
+    /** As Redis, which takes another id when its first replica attaches. */
+    private void epochEndsDuringQuestion() {
+        Lease lease = hold(world.node("holder"));
+        failOver(1);
+        world.network.steer(message -> {
+            if (message.what().equals("origin") && world.counted("second epochs") == 0) {
+                world.count("second epochs");
+                world.server.restart(0, 0);
+            }
+            return message.what().equals("origin") && message.leg() == Network.Leg.REQUEST
+                    ? new double[] {0.1}
+                    : world.network.calm(message);
+        });
+        world.time.pass(2 * TTL);
+        world.expect(lease.isHeld(), Check.LOSS, "the lease goes on");
+    }
+
+    private void oldServerReplacesAnother() throws InterruptedException {
+        world.server.secondsBeforeTakeover = 2 * TTL;
+        onlyRunningClientCanTell();
+    }
+
+    private void absentKeyIsRevoked() throws InterruptedException {
+        Lease lease = hold(world.node("holder"));
+        failOver(1);
+        RevokeOrder order = new RevokeOrder("operator", "NOW 1", Urgency.NOW, Optional.empty());
+        LeaseAdmin admin = world.node("operator").client.admin();
+        try {
+            var unused = admin.revoke(World.KEY, order, LONG);
+        } catch (LeaseUnavailableException e) {
+            world.time.pass(0.3 * TTL);
+            var unused = admin.revoke(World.KEY, order, LONG);
+        }
+        world.time.pass(0.3 * TTL);
+        world.expect(!lease.isHeld(), Check.REVOCATION, "the lease ends");
     }
 
     private void gracePeriodIsOff() throws InterruptedException {
         world.scenario.hasGracePeriod = false;
         Lease lease = hold(world.node("holder"));
         failOver(1);
-        expect(world.node("rival").client.tryAcquire("other").isPresent(), Check.RECOVERY, "nobody waits");
+        world.expect(world.node("rival").client.tryAcquire("other").isPresent(), Check.RECOVERY, "nobody waits");
         world.time.pass(0.3 * TTL);
-        expect(!lease.isHeld(), Check.UNNOTICED, "the holder hears of the loss");
+        world.expect(!lease.isHeld(), Check.UNNOTICED, "the holder hears of the loss");
     }
 
     /** The former server has given the key to the waiter, and then to a third client. */
@@ -285,7 +358,7 @@ final class FailoverSchedules {
         holdAndGetCutOff();
         failOver(1);
         world.time.pass(1.5 * TTL);
-        expect(turn.isDone(), Check.RECOVERY, "the waiter has the key after the grace period");
+        world.expect(turn.isDone(), Check.RECOVERY, "the waiter has the key after the grace period");
     }
 
     private void jobEndsAfterFailover(double lostSeconds) throws InterruptedException {
@@ -297,7 +370,7 @@ final class FailoverSchedules {
         failOver(lostSeconds);
         failOver(1e-3);
         job.close();
-        expect(LeaseRules.isMinimumHold(world.server.record(World.KEY)), Check.MINIMUM_HOLD, "the hold is kept");
+        world.expect(LeaseRules.isMinimumHold(world.server.record(World.KEY)), Check.MINIMUM_HOLD, "the hold is kept");
     }
 
     private void onlyRunningClientCanTell() throws InterruptedException {
@@ -314,7 +387,7 @@ final class FailoverSchedules {
         world.server.tellsBegin = false;
         failOver(1);
         expectGrantAfterGracePeriod(world.node("first"));
-        expect(isGrantedAtOnce(world.node("later")), Check.RECOVERY, "a later client does not wait");
+        world.expect(isGrantedAtOnce(world.node("later")), Check.RECOVERY, "a later client does not wait");
     }
 
     private boolean isGrantedAtOnce(Node node) {
@@ -326,7 +399,7 @@ final class FailoverSchedules {
     private void secondRestart() {
         holdAndGetCutOff();
         failOver(1);
-        expect(!isGrantedAtOnce(world.node("first")), Check.TWO_HOLDERS, "the grace period begins");
+        world.expect(!isGrantedAtOnce(world.node("first")), Check.TWO_HOLDERS, "the grace period begins");
         failOver(0);
         expectGrantAfterGracePeriod(world.node("second"));
     }
@@ -335,7 +408,7 @@ final class FailoverSchedules {
         failOver(1);
         expectGrantAfterGracePeriod(world.node("first"));
         failOver(0);
-        expect(isGrantedAtOnce(world.node("second")), Check.RECOVERY, "no grace period follows");
+        world.expect(isGrantedAtOnce(world.node("second")), Check.RECOVERY, "no grace period follows");
     }
 
     private void lowestTermIsRaised() throws InterruptedException {
@@ -344,7 +417,7 @@ final class FailoverSchedules {
         world.raiseTerm();
         world.safety.demandTerm(world.node("operator").client.admin().raiseLowestTerm(2, LONG, unreadable -> {}));
         world.time.pass(0.3 * TTL);
-        expect(!lease.isHeld(), Check.TOKENS, "the lease is fenced");
+        world.expect(!lease.isHeld(), Check.TOKENS, "the lease is fenced");
     }
 
     /** The operator sees the lease before the lost one, and revokes that. */
@@ -357,7 +430,7 @@ final class FailoverSchedules {
         RevokeOrder order = new RevokeOrder("operator", "NOW 1", Urgency.NOW, Optional.empty());
         var unused = world.node("operator").client.admin().revoke(World.KEY, order, LONG);
         world.time.pass(0.3 * TTL);
-        expect(!lease.isHeld(), Check.REVOCATION, "the lease ends");
+        world.expect(!lease.isHeld(), Check.REVOCATION, "the lease ends");
     }
 
     private void longTtlMeetsNewEpoch(int shareFrom) throws InterruptedException {
@@ -370,7 +443,7 @@ final class FailoverSchedules {
         var unused = holder.client.inspect("another key");
         CompletableFuture<Lease> next = use(world.node("rival"), SPEC);
         world.time.pass(2 * TTL);
-        expect(held.getNow(null).isHeld() && !next.isDone(), Check.LOSS, "the long lease stays the only one");
+        world.expect(held.getNow(null).isHeld() && !next.isDone(), Check.LOSS, "the long lease stays the only one");
     }
 
     private void requestAndJobs() {
@@ -385,7 +458,7 @@ final class FailoverSchedules {
         });
         world.time.pass(5.1);
         Throwable refusal = request.handle((lease, error) -> error).getNow(null);
-        expect(
+        world.expect(
                 refusal instanceof LeaseUnavailableException
                         && refusal.getMessage().matches(".*ends in (9\\.|10).*"),
                 Check.TIMEOUT,
@@ -398,7 +471,7 @@ final class FailoverSchedules {
                 .map(outcome -> outcome.getNow("waits"))
                 .sorted()
                 .toList();
-        expect(
+        world.expect(
                 outcomes.equals(List.of("LeaseHeldByOtherException", "run")),
                 Check.RECOVERY,
                 "one run, not " + outcomes);

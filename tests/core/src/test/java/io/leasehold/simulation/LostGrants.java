@@ -11,12 +11,15 @@ import java.util.Optional;
  */
 final class LostGrants {
 
-    private static final int ROUNDS = 3;
+    private static final int ROUNDS = 4;
 
     private final World world;
 
     /** Whether the next holder is to work for longer than a heartbeat period. */
     private boolean isAiming;
+
+    /** Until then, only a holder counts that has its key from the queue. */
+    private double prefersTurnUntil;
 
     private Optional<Target> target = Optional.empty();
 
@@ -28,12 +31,12 @@ final class LostGrants {
 
     /** How long the holder of this new lease works. */
     double workOf(Node node, Lease lease, double planned) {
-        if (!isAiming) {
+        boolean isTurn = isAiming && !world.server.record(World.KEY).claim().isZero();
+        if (!isAiming || (!isTurn && world.time.now() < prefersTurnUntil)) {
             return planned;
         }
         isAiming = false;
-        LeaseRecord record = world.server.record(World.KEY);
-        target = Optional.of(new Target(node, lease, !record.claim().isZero(), world.time.now()));
+        target = Optional.of(new Target(node, lease, isTurn, world.time.now()));
         return Math.max(planned, 0.7 * world.scenario.ttl);
     }
 
@@ -42,6 +45,7 @@ final class LostGrants {
         for (int round = 0; round < ROUNDS && world.failures.isEmpty() && !world.server.isClockBehind(); round++) {
             target = Optional.empty();
             isAiming = true;
+            prefersTurnUntil = world.time.now() + (round % 2 == 0 ? ttl / 10 : 0);
             for (double end = world.time.now() + 4 * ttl; isAiming && world.time.now() < end; ) {
                 world.time.pass(ttl / 100);
             }

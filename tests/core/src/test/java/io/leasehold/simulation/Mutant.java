@@ -123,6 +123,31 @@ enum Mutant {
             "client/ProviderConnection.java", "threads.request(() -> learnGracePeriod(periods));", ""),
     NOBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "forGracePeriod(error)", "forGracePeriod(null)"),
     EVERYBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "Stay.of(caller.spec)", "Stay.of(caller.spec.waitOutDeadHolder())"),
+    TURN_NOT_WRITTEN_BACK("recordstore/OwnAttempts.java", "own.sent == null ? own.joined : own.sent", "own.sent"),
+    HOLD_OF_A_TURN_REFUSED_IN_THE_GRACE_PERIOD("recordstore/AcquireCall.java", "|| attempts.waited(id)", ""),
+    EPOCH_THAT_IS_OVER_HAS_NO_GRACE_PERIOD("recordstore/GracePeriod.java", ".orElse(MOMENT)", ".orElse(Duration.ZERO)"),
+    AGE_OF_THE_SERVER_OVERRIDES_THE_NOTE("recordstore/EpochNote.java", "isOfThisEpoch ? timeIn(key, noted) :", ""),
+    REVOCATION_FINDS_NOBODY_IN_THE_GRACE_PERIOD("recordstore/Protocol.java", "if (!left.isZero()) {", "if (false) {"),
+
+    // see RecipeFailoverSchedules
+    SIZE_NOT_WRITTEN_BACK("recordstore/SeatSizes.java", "if (!sizes.isEmpty() &&", "if (false &&"),
+    SIZE_WRITTEN_BACK_WITH_THE_TERM_OF_ITS_SEAT("recordstore/SeatSizes.java", "grantedTerm() + 1", "grantedTerm()"),
+    READ_TRUSTED_IN_THE_GRACE_PERIOD("recordstore/StoreAdmin.java", "protocol.grace.requireNone(keys, ttl, lately);", ""),
+    READ_JUDGED_BY_ITS_END("recordstore/GracePeriod.java", ".minus(lately.get())", ""),
+
+    // see OwnGrantSchedules
+    RECLAIM_FOLLOWS_THE_KEY(
+            "client/Acquirer.java",
+            "changed = spent.record();",
+            "changed = spent.record(); toReclaim = attempt.request.reclaim() == Reclaim.NEVER ? null : changed;"),
+    GIVEN_UP_GRANT_REFUSES_ITS_CLIENT("client/Releaser.java", "givenUp.add(leaseId);", ""),
+    FAILED_RELEASE_REFUSES_ITS_CLIENT("client/Releaser.java", "if (request.successor().isEmpty())", "if (false)"),
+    FAILED_HAND_OVER_TAKEN_BACK("client/Releaser.java", "if (request.successor().isEmpty())", "if (true)"),
+    GIVEN_UP_GRANT_OVERTAKES("client/GivenUpGrants.java", "id -> has(id) ||", "id -> true ||"),
+    GIVEN_UP_GRANT_TAKEN_BACK_IN_THE_GRACE_PERIOD(
+            "recordstore/AcquireCall.java", "request.attributes().containsKey(LeaseSpec.MINIMUM_HOLD) &&", ""),
+    GIVEN_UP_GRANT_ENDS_A_STAY("client/Acquirer.java", "&& !releaser.givenUp.hasLastGrant(changed, caller.holder)", ""),
+
     // see TermSchedules
     LOWEST_TERM_NOT_FOLLOWED("client/Terms.java", "spec.followsLowestTerm() ? known.get() : own", "own"),
     NAMED_TERM_FOLLOWS_THE_LOWEST(

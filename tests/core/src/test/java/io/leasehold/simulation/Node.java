@@ -1,5 +1,9 @@
 package io.leasehold.simulation;
 
+import java.util.ArrayList;
+import java.util.List;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseId;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
 import io.leasehold.ProviderOpener;
@@ -13,6 +17,7 @@ final class Node {
     private final World world;
     private final ClientCode code;
     private final Connection connection;
+    private final List<LeaseId> leases = new ArrayList<>();
 
     /** Whether the process has crashed or has begun to close its client. */
     private boolean isGone;
@@ -54,11 +59,18 @@ final class Node {
                 .localTurns(scenario.localTurns)
                 .requestExecutor(task -> machine.task(0, task))
                 .callbackExecutor(Runnable::run)
-                .listener(event -> world.happened(this, event))
+                .listener(this::happened)
                 .keepLeasesAtShutdown()
                 .open();
         world.nodes.add(this);
         world.count("processes");
+    }
+
+    private void happened(LeaseEvent event) {
+        if (event instanceof LeaseEvent.Granted granted) {
+            leases.add(granted.fence().leaseId());
+        }
+        world.happened(this, event);
     }
 
     /** Whether its client has the defaults of the system's clock. */
@@ -74,6 +86,7 @@ final class Node {
         isGone = true;
         world.nodes.remove(this);
         world.crashed(this);
+        leases.forEach(code::forget);
         machine.switchOff();
         connection.reset();
     }

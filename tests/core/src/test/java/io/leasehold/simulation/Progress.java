@@ -196,6 +196,10 @@ final class Progress {
         usedUntil = Math.max(now(), grantedAt + 1.15 * scenario.minimumHold);
     }
 
+    boolean areOfOneProcess(LeaseId one, LeaseId other) {
+        return askers.containsKey(one) && askers.get(one) == askers.get(other);
+    }
+
     boolean wasLostAs(Lease lease, LossReason reason) {
         return reportedLosses.get(lease.fence().leaseId()) == reason;
     }

@@ -2,6 +2,8 @@ package io.leasehold.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
+import java.util.List;
 import io.leasehold.recipe.SimulatedRecipes;
 import io.leasehold.simulation.RecipeWorld.Use;
 import java.io.IOException;
@@ -47,12 +49,28 @@ class RecipeSimulationTest {
             Control.NOBODY_WATCHES_THE_NEXT_WORKER,
             7);
 
+    private static final Set<Control> NEED_FAILOVERS = Set.of(
+            Control.WRITER_KEY_TRUSTED_IN_THE_GRACE_PERIOD,
+            Control.SEATS_TRUSTED_IN_THE_GRACE_PERIOD,
+            Control.SECOND_READ_TRUSTED_IN_THE_GRACE_PERIOD);
+
     enum Recipe {
         GROUP,
         PARTITIONS,
         PERMITS,
         READ_WRITE,
         SETS;
+
+        /** The kinds of its holders, each of which must write back often. */
+        List<String> heldParts() {
+            return switch (this) {
+                case GROUP -> List.of("SEAT", "SEAT above the fourth");
+                case PARTITIONS -> List.of("SEAT", "SEAT above the fourth", "PARTITION");
+                case PERMITS -> List.of("PERMIT", "QUEUE");
+                case READ_WRITE -> List.of("SEAT", "SEAT above the fourth", "WRITER");
+                case SETS -> List.of();
+            };
+        }
 
         Use use(RecipeWorld recipes) {
             return switch (this) {
@@ -80,6 +98,20 @@ class RecipeSimulationTest {
                 "ReadWriteLeases",
                 "seats.taken(wait)",
                 "java.util.List.<LeaseRecord>of()"),
+        WRITER_KEY_TRUSTED_IN_THE_GRACE_PERIOD(
+                Recipe.READ_WRITE, Check.TWO_HOLDERS, "ReadWriteLeases", "read.check(List.of(key));", ""),
+        SEATS_TRUSTED_IN_THE_GRACE_PERIOD(
+                Recipe.READ_WRITE,
+                Check.TWO_HOLDERS,
+                "internal/membership/Seats",
+                "read.check(Stream.of(",
+                "List.of(Stream.of("),
+        SECOND_READ_TRUSTED_IN_THE_GRACE_PERIOD(
+                Recipe.READ_WRITE,
+                Check.TWO_HOLDERS,
+                "internal/membership/Seats",
+                "read.check(seats.stream().map(LeaseRecord::key).toList());",
+                ""),
         SIZE_NOT_PUBLISHED(
                 Recipe.READ_WRITE,
                 Check.TWO_HOLDERS,
@@ -166,8 +198,8 @@ class RecipeSimulationTest {
         }
     }
 
-    private static World playWithFailovers(Recipe recipe, long seed, RecipeCode code, ClientCode client) {
-        RecipeWorld recipes = RecipeWorld.withFailovers(seed, code, client);
+    private static World playWithFailovers(Recipe recipe, long seed, RecipeCode code) {
+        RecipeWorld recipes = RecipeWorld.withFailovers(seed, code);
         return recipes.play(recipe.use(recipes));
     }
 
@@ -175,9 +207,15 @@ class RecipeSimulationTest {
     @EnumSource
     void noSeedWithFailoversBreaksAPromise(Recipe recipe) {
         Seeds seeds = Seeds.play(
-                FIRST_SEED, SEEDS, seed -> playWithFailovers(recipe, seed, new SimulatedRecipes(), Builds.TODAY));
+                FIRST_SEED, SEEDS, seed -> playWithFailovers(recipe, seed, new SimulatedRecipes()));
         System.out.printf("%s, %d seeds with failovers from %d: %s%n", recipe, SEEDS, FIRST_SEED, seeds.counts);
         assertThat(seeds.failed).as("failed seeds").isEmpty();
+        if (SEEDS >= 10) {
+            assertThat(seeds.counts).containsKeys("failovers", "restarts without data", "failovers before a read");
+            assertThat(seeds.counts.get("grants written back")).as("write-backs").isGreaterThan(4 * SEEDS);
+            recipe.heldParts().forEach(part ->
+                    assertThat(seeds.counts.get("written back: " + part)).as(part).isGreaterThan(SEEDS / 2));
+        }
     }
 
     @Test
@@ -208,7 +246,9 @@ class RecipeSimulationTest {
                 control.name(),
                 control.check,
                 LIKELY_SEEDS.getOrDefault(control, 1),
-                seed -> play(control.recipe, seed, code, recipes -> {}));
+                seed -> NEED_FAILOVERS.contains(control)
+                        ? playWithFailovers(control.recipe, seed, code)
+                        : play(control.recipe, seed, code, recipes -> {}));
     }
 
     /** In this seed, a process with a short-lived name publishes a size while the lowest term is raised. */

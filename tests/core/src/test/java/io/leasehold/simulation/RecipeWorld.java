@@ -57,7 +57,7 @@ final class RecipeWorld {
     }
 
     /** A world whose server loses writes. It has more than four processes, and their work outlasts a heartbeat. */
-    static RecipeWorld withFailovers(long seed, RecipeCode code, ClientCode client) {
+    static RecipeWorld withFailovers(long seed, RecipeCode code) {
         Chance chance = new Chance(seed);
         Scenario scenario = scenarioOf(seed, chance);
         scenario.notifies = chance.among(List.of(Notifies.NOBODY, Notifies.EVERYBODY, Notifies.MAILBOX));
@@ -68,7 +68,7 @@ final class RecipeWorld {
         scenario.hasGracePeriod = true;
         scenario.clients = (int) chance.among(6, 10);
         scenario.work = scenario.ttl * chance.among(0.3, 0.7, 2);
-        return new RecipeWorld(scenario, chance, code, client);
+        return new RecipeWorld(scenario, chance, code);
     }
 
     private static Scenario scenarioOf(long seed, Chance chance) {

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.spi.LeaseRules;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
@@ -41,6 +42,9 @@ final class Safety {
     private final Set<LeaseId> forgotten = new HashSet<>();
 
     private double wentBackAt = -Scenario.FOREVER;
+
+    /** When the key of the applications was granted last. */
+    private double grantedAt = -Scenario.FOREVER;
 
     /** A lease whose work has not ended. */
     private final class Hold {
@@ -204,9 +208,18 @@ final class Safety {
         boolean isRevokedNow = after.revoked()
                 .filter(act -> act.leaseId().equals(id) && act.why().startsWith(LeaseAdmin.Urgency.NOW.name()))
                 .isPresent();
+        boolean isOfOneProcess =
+                after.leaseId().filter(next -> world.progress.areOfOneProcess(id, next)).isPresent();
+        if (isOfOneProcess && after.claim().isZero() && world.time.now() < grantedAt + world.scenario.ttl / 2) {
+            world.count("own grants taken back");
+        }
         boolean isReclaimed = after.namesLease()
+                && !isOfOneProcess
                 && after.holder().equals(before.holder())
                 && after.holder().orElseThrow().text().startsWith("stable");
+        if (isReclaimed && !LeaseRules.isMinimumHold(after) && world.time.now() < grantedAt + world.scenario.ttl / 2) {
+            world.count("leases of predecessors reclaimed");
+        }
         if (isRevokedNow || isReclaimed) {
             waived.add(id);
         }
@@ -226,6 +239,7 @@ final class Safety {
     private void checkGrant(LeaseId id, LeaseRecord before, LeaseRecord after) {
         String key = after.key();
         granted.computeIfAbsent(key, any -> new HashSet<>()).add(id);
+        grantedAt = key.equals(World.KEY) ? world.time.now() : grantedAt;
         Long highest = highestGenerations.put(key, after.generation());
         if (highest != null && after.generation() <= highest && !deletedByHand.remove(key)) {
             world.fail(Check.TOKENS, "generation %d of %s follows %d", after.generation(), key, highest);

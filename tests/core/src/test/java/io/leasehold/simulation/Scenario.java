@@ -130,6 +130,16 @@ final class Scenario {
         return scenario;
     }
 
+    /** A calm world whose store is like Redis. */
+    static Scenario withGracePeriod() {
+        Scenario scenario = new Scenario();
+        scenario.hasAges = true;
+        scenario.canCreate = true;
+        scenario.addShortcuts();
+        scenario.hasGracePeriod = true;
+        return scenario;
+    }
+
     private void chooseStore(Chance chance) {
         notifies = chance.among(List.of(Notifies.values()));
         hasAges = notifies == Notifies.EVERYBODY || (notifies != Notifies.MAILBOX_WITH_HINTS && chance.of(0.5));

@@ -52,6 +52,9 @@ final class Server {
     /** Whether the server knows when its epoch began. Redis and MySQL do not after a takeover. */
     boolean tellsBegin = true;
 
+    /** How long it had run before it replaced the former one. A new client takes its start for the beginning of the epoch. */
+    double secondsBeforeTakeover;
+
     long requests;
 
     /**
@@ -232,7 +235,9 @@ final class Server {
     Origin origin(boolean knewFormerLife) {
         boolean isLossPossible = mayHaveLost && (tellsLoss || knewFormerLife);
         long began = tellsBegin ? micros() - (long) ((world.time.now() - downUntil) * 1e6) : micros();
-        return new Origin(isLossPossible ? Origin.Loss.POSSIBLE : Origin.Loss.UNKNOWN, began, micros());
+        return isLossPossible
+                ? new Origin(Origin.Loss.POSSIBLE, began, micros())
+                : new Origin(Origin.Loss.UNKNOWN, began - (long) (secondsBeforeTakeover * 1e6), micros());
     }
 
     Optional<Version> create(LeaseRecord sent, Version cleanup, long knownStart) {

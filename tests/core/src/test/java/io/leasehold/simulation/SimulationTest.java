@@ -74,6 +74,9 @@ class SimulationTest {
     @Tag("integration")
     void r15_1_noSeedBreaksAPromise() throws IOException {
         Seeds seeds = play(FIRST_SEED, SEEDS);
+        if (SEEDS >= 40) {
+            assertThat(seeds.counts.get("grants written back")).as("write-backs").isGreaterThan(SEEDS / 4);
+        }
         if (SEEDS >= 200) {
             requireNotIdle(seeds.counts);
         }
@@ -137,7 +140,11 @@ class SimulationTest {
                         "crashes that keep the epoch",
                         "grace periods",
                         "broken connections",
-                        "grants written back",
+                        "plain grants written back",
+                        "turns written back",
+                        "leases of sessions written back",
+                        "own grants taken back",
+                        "leases of predecessors reclaimed",
                         "releases that took a caller along",
                         "late notifications of local turns",
                         "joins beside the record");

@@ -379,6 +379,12 @@ final class World {
         return counts.getOrDefault(what, 0L);
     }
 
+    void expect(boolean isTrue, Check check, String what) {
+        if (!isTrue) {
+            fail(check, "expected: %s", what);
+        }
+    }
+
     @SuppressWarnings("AnnotateFormatMethod") // why: the annotation is not on the class path of the tests
     void fail(Check check, String format, Object... values) {
         boolean isUnwinding = time.isOver() && check != Check.THROWN;
