@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaseRecord;
+import io.leasehold.internal.InGracePeriod;
+import io.leasehold.testing.FlakyProvider;
+import org.junit.jupiter.api.Timeout;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseUnavailableException;
@@ -98,6 +102,21 @@ class OutageTest {
         cutFor(29);
         assertThat(runs(one)).isTrue();
         assertThat(runs(two)).isFalse();
+    }
+
+    /** If it waited for the other instance, it would repeat a short job. The clock stands still, so that wait would never end. */
+    @Test
+    @Timeout(30)
+    void afterAGracePeriodOnlyTheFirstInstanceRuns() {
+        SimpleLock first = new LeaseholdLockProvider(one)
+                .lock(configuration("report", Duration.ZERO))
+                .orElseThrow();
+        store.before(FlakyProvider.Verb.ACQUIRE, () -> {
+            throw InGracePeriod.refusal(LeaseRecord.neverUsed("report"), Duration.ofMillis(1));
+        });
+        assertThat(runs(new LeaseholdLockProvider(two), "report", Duration.ZERO))
+                .isFalse();
+        first.unlock();
     }
 
     @Test

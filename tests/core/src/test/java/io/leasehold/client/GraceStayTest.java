@@ -2,6 +2,7 @@ package io.leasehold.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Timeout;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
@@ -53,6 +54,20 @@ class GraceStayTest {
 
         bench.advance(Duration.ofSeconds(4));
         assertThat(bench.client.tryAcquire(Bench.spec("a"))).isEmpty();
+    }
+
+    /** The clock stands still, so a wait would never end. */
+    @Test
+    @Timeout(30)
+    void aSingleTryDoesNotWaitForTheWinner() throws InterruptedException {
+        Lease winner = bench.acquire("a");
+        bench.provider.before(FlakyProvider.Verb.ACQUIRE, () -> {
+            throw InGracePeriod.refusal(LeaseRecord.neverUsed("a"), Duration.ofMillis(1));
+        });
+        try (LeaseClient loser = bench.another()) {
+            assertThat(loser.tryAcquire(JOB)).isEmpty();
+        }
+        assertThat(winner.isHeld()).isTrue();
     }
 
     @Test

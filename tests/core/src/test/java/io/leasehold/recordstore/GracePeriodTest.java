@@ -6,6 +6,10 @@ import static io.leasehold.recordstore.Bench.TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
+import io.leasehold.internal.GracePeriods;
+import io.leasehold.LeaseOutcomeUnknownException;
+import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
@@ -87,6 +91,40 @@ class GracePeriodTest {
 
         bench.store.origin = new Origin(Loss.RULED_OUT, NOW, NOW);
         assertThatThrownBy(() -> bench.grant(bench.b, "h")).hasMessageContaining("grace period");
+    }
+
+    @Test
+    void aSeatWhoseSizeIsOnAnotherServerChecksItAtEachHeartbeat() throws Exception {
+        String size = "name/~group/size-1";
+        bench.store.elsewhere.put(size, new Life("other", NOW, bench.clock.nanoTime()));
+        LeaseGuard seat = Bench.granted(
+                bench.acquire(bench.a, Bench.onKey("name/~group/seat-4", Bench.request("member", 0))));
+
+        HeartbeatResult result = bench.a.heartbeat(new Heartbeat(seat, 1, true), TIMEOUT);
+        assertThat(bench.b.inspect(size, TIMEOUT).orElseThrow().term()).isEqualTo(2);
+        assertThat(bench.b.inspect(seat.key(), TIMEOUT).orElseThrow().session()).isEmpty();
+        assertThat(result).isInstanceOf(HeartbeatResult.StillHeld.class);
+
+        bench.store.isSilent = size::equals;
+        assertThatThrownBy(() -> bench.beat(bench.a, seat)).isInstanceOf(LeaseOutcomeUnknownException.class);
+    }
+
+    @Test
+    void aSeatCostsNoFurtherRequestOutsideAGracePeriod() throws Exception {
+        LeaseGuard seat = Bench.granted(
+                bench.acquire(bench.a, Bench.onKey("name/~group/seat-4", Bench.request("member", 0))));
+        int before = bench.store.reads + bench.store.writes;
+        bench.beat(bench.a, seat);
+        assertThat(bench.store.reads + bench.store.writes - before).isOne();
+    }
+
+    /** As a master of a cluster that a scan has found empty. */
+    @Test
+    void aServerThatHasNotAnsweredYetIsAskedBeforeAReadCounts() throws Exception {
+        bench.store.elsewhere.put("b", new Life("unknown", 0, 0));
+        bench.store.afterNextRead = bench.store.elsewhere::clear;
+        ((GracePeriods) bench.admin(bench.a)).requireNone(List.of("b"), TTL, () -> Duration.ZERO);
+        assertThat(bench.store.elsewhere).isEmpty();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import java.util.HashMap;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseRecord;
@@ -58,6 +59,9 @@ final class TestStore implements RecordStore {
 
     /** Which life of the back end answers now. */
     Life life = Life.ENDLESS;
+
+    /** The keys that a cluster keeps on other servers. */
+    final Map<String, Life> elsewhere = new HashMap<>();
 
     Origin origin = Origin.withoutGracePeriod("");
 
@@ -198,12 +202,12 @@ final class TestStore implements RecordStore {
 
     @Override
     public Optional<Origin> origin(String key, Life asked, Duration timeout) {
-        return Optional.of(origin);
+        return asked.id().equals("unknown") ? Optional.empty() : Optional.of(origin);
     }
 
     @Override
     public Life life(String key) {
-        return life;
+        return elsewhere.getOrDefault(key, life);
     }
 
     @Override

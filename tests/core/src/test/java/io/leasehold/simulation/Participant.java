@@ -1,5 +1,8 @@
 package io.leasehold.simulation;
 
+import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.Lease;
+import java.util.Optional;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import java.lang.reflect.InvocationTargetException;
@@ -44,6 +47,8 @@ final class Participant {
         recipes.failovers.beforeCall(name);
         if (name.equals("acquire")) {
             return waits.join(node.client.acquireAsync((LeaseSpec) with[0], (Duration) with[1]));
+        } else if (name.equals("tryAcquire") && with.length == 2 && !Duration.ZERO.equals(with[1])) {
+            return tryWithin((LeaseSpec) with[0], (Duration) with[1]);
         } else if (name.equals("schedule")) {
             return waits.virtual(node.client.schedule((Runnable) with[0], (Duration) with[1]));
         } else if (name.startsWith("inspect") && recipes.hasOldReads) {
@@ -52,6 +57,14 @@ final class Participant {
             return old == null ? now : old;
         }
         return invoke(method, with);
+    }
+
+    private Optional<Lease> tryWithin(LeaseSpec spec, Duration maxWait) throws Throwable {
+        try {
+            return Optional.of(waits.join(node.client.acquireAsync(spec, maxWait)));
+        } catch (LeaseHeldByOtherException e) {
+            return Optional.empty();
+        }
     }
 
     private Object invoke(Method method, Object[] with) throws Throwable {
