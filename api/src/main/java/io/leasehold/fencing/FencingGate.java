@@ -80,7 +80,7 @@ public interface FencingGate {
      * @param prefix how the keys begin, such as {@code order/}; empty for all. Other keys are not affected. A gate takes 32 different prefixes
      * @return how many entries were removed
      * @throws UnsupportedOperationException if this gate cannot be pruned, which is the default
-     * @throws io.leasehold.LeaseUnavailableException if the store or the gate could not be asked
+     * @throws io.leasehold.LeaseUnavailableException if the store or the gate could not be asked, or if the store is in a grace period
      * @throws io.leasehold.InvalidLeaseRecordException if a record of the store or the gate's state cannot be read
      */
     default long prune(LeaseClient leases, String prefix) throws Exception {
