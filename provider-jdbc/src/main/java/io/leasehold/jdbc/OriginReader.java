@@ -26,9 +26,6 @@ final class OriginReader {
                     + " where lpad(upper(to_hex(timeline_id)), 8, '0') = " + TIMELINE + "), {now}) end,"
                     + " case when not pg_is_in_recovery() then nullif(" + TIMELINE + ", '00000001') end";
 
-    /** An operator may have given up the synchronous standby since. A failover takes about half as long. */
-    private static final long MAX_AGE_OF_SIGHTING_MICROS = 60_000_000;
-
     /** These servers show only that another one has written the note or, if there is none, the record of the cleanup. */
     private static final String PROMOTED_ON_MYSQL =
             "case when substring_index(coalesce(server, (select server from leasehold where name = ?)), '@', 1) + 0"
@@ -81,11 +78,7 @@ final class OriginReader {
         String timeline = isMySql ? null : row.getString(12);
         if (timeline != null) {
             long began = Math.min(now, row.getLong(11));
-            boolean hasAllCommits = former.filter(Seen::waitsForStandby)
-                    .filter(seen -> began - seen.life().floor() < MAX_AGE_OF_SIGHTING_MICROS)
-                    .isPresent();
-            Loss unlessLost = hasAllCommits ? Loss.RULED_OUT : Loss.UNKNOWN;
-            return new Origin(hasLostCommits ? Loss.POSSIBLE : unlessLost, began, now, timeline, "");
+            return new Origin(hasLostCommits ? Loss.POSSIBLE : Loss.UNKNOWN, began, now, timeline, "");
         }
         if (isMySql
                 && (row.getObject(11) != null

@@ -38,7 +38,7 @@ final class ServerState {
     private record Contact(long breaks, long micros) {}
 
     /** A life of the server, with its settings as this store saw them last. */
-    record Seen(Life life, boolean mayLoseCommits, boolean waitsForStandby) {}
+    record Seen(Life life, boolean mayLoseCommits) {}
 
     ServerState(Database database, Connector connector, ServerLife server) {
         this.database = database;
@@ -72,7 +72,7 @@ final class ServerState {
         server.tells(row.getString(2), row.getLong(1), row.getLong(7));
         Seen before = present;
         Life life = server.now();
-        present = new Seen(life, !row.getString(8).isEmpty(), row.getBoolean(10));
+        present = new Seen(life, !row.getString(8).isEmpty());
         if (before == null
                 || (before.life().id().equals(life.id()) && before.life().start() == life.start())) {
             return false;

@@ -138,9 +138,10 @@ class GracePeriodTest {
         }
     }
 
+    /** A client cannot tell whether the standby that takes over is the one that the primary has waited for. */
     @Test
     @Tag("slow")
-    void aSynchronousStandbyTakesOverWithoutOne() throws Exception {
+    void aSynchronousStandbyTakesOverWithOneToo() throws Exception {
         try (SqlServer primary = SqlServer.postgres(first);
                 SqlServer standby = SqlServer.standby(second, primary)) {
             primary.run("alter system set synchronous_standby_names = '*'", "select pg_reload_conf()");
@@ -152,9 +153,10 @@ class GracePeriodTest {
                 primary.process().kill();
                 standby.run("select pg_promote()");
 
-                running.acquire(OTHER, LONG).close();
+                running.ping();
+                assertInGracePeriod(running);
                 try (LeaseClient newcomer = LeaseClient.open(standby.url())) {
-                    newcomer.acquire(HELD, LONG).close();
+                    assertInGracePeriod(newcomer);
                 }
             }
         }
