@@ -78,6 +78,16 @@ enum Database {
         };
     }
 
+    /**
+     * Why a power cut can lose commits that a crash does not; empty if it cannot. With a binary log, the recovery of MariaDB and MySQL undoes each
+     * transaction that this log lacks.
+     */
+    String lossInPowerCut() {
+        return this == MYSQL
+                ? "case when @@log_bin and @@sync_binlog <> 1 then concat('sync_binlog is ', @@sync_binlog) else '' end"
+                : "''";
+    }
+
     /** A condition for a server whose commits wait for a standby. If one is cancelled or its session ends, PostgreSQL shows it without the standby. */
     String waitsForStandby() {
         return this == POSTGRESQL

@@ -13,7 +13,6 @@ import io.leasehold.spi.WriteLeaseProvider;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import javax.sql.DataSource;
 
 /**
@@ -132,13 +131,8 @@ public final class JdbcLeases implements ProviderBuilder {
         JdbcRecordStore store = connect(context);
 
         store.onLoss(loss -> {
-            for (Capability durable : List.of(Capability.SURVIVES_RESTART, Capability.SURVIVES_POWER_LOSS)) {
-                if (loss.isEmpty()) {
-                    context.restored(durable);
-                } else {
-                    context.withdrawn(durable, loss);
-                }
-            }
+            report(context, Capability.SURVIVES_RESTART, loss.inCrash());
+            report(context, Capability.SURVIVES_POWER_LOSS, loss.inPowerCut());
         });
         try {
             store.readSettings(opening);
@@ -146,6 +140,14 @@ public final class JdbcLeases implements ProviderBuilder {
         } catch (Exception e) {
             store.close();
             throw unusable(e);
+        }
+    }
+
+    private static void report(ProviderContext context, Capability capability, String whyNot) {
+        if (whyNot.isEmpty()) {
+            context.restored(capability);
+        } else {
+            context.withdrawn(capability, whyNot);
         }
     }
 

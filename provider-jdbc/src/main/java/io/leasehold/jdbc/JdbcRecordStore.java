@@ -81,8 +81,8 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
                 : Optional.of(new Notifications(connector, table.name(), options.scope(), clock));
     }
 
-    /** Tells with each read why a crash of the server can lose the last commits, or an empty text. */
-    void onLoss(Consumer<String> listener) {
+    /** Tells with each read which faults of the server can lose the last commits. */
+    void onLoss(Consumer<CommitLoss> listener) {
         state.onLoss(listener);
     }
 

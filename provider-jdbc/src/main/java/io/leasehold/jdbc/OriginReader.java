@@ -31,6 +31,9 @@ final class OriginReader {
             "case when substring_index(coalesce(server, (select server from leasehold where name = ?)), '@', 1) + 0"
                     + " <> @@server_id then {now} end";
 
+    private static final int TAKEOVER_COLUMN = RowReader.ADDED_COLUMN;
+    private static final int TIMELINE_COLUMN = TAKEOVER_COLUMN + 1;
+
     /** A function is missing, forbidden or not supported, as on a managed service with its own kind of replication. */
     private static final String REFUSED = "42...|0A000|55000|XX000";
 
@@ -75,13 +78,13 @@ final class OriginReader {
         long now = row.getLong(1);
         Optional<Seen> former = state.former();
         boolean hasLostCommits = former.filter(Seen::mayLoseCommits).isPresent() && life.start() > 0;
-        String timeline = isMySql ? null : row.getString(12);
+        String timeline = isMySql ? null : row.getString(TIMELINE_COLUMN);
         if (timeline != null) {
-            long began = Math.min(now, row.getLong(11));
+            long began = Math.min(now, row.getLong(TAKEOVER_COLUMN));
             return new Origin(hasLostCommits ? Loss.POSSIBLE : Loss.UNKNOWN, began, now, timeline, "");
         }
         if (isMySql
-                && (row.getObject(11) != null
+                && (row.getObject(TAKEOVER_COLUMN) != null
                         || former.filter(seen -> !serverId(seen.life()).equals(serverId(life)))
                                 .isPresent())) {
             return new Origin(Loss.POSSIBLE, now, now);

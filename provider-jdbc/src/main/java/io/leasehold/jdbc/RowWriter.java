@@ -240,7 +240,7 @@ final class RowWriter {
                 ResultSet answer = request.executeQuery()) {
             answer.next();
             state.heard(answer);
-            String version = answer.getString(11);
+            String version = answer.getString(RowReader.ADDED_COLUMN);
             return version == null
                     ? Written.refusedFor(reader.recordIn(row.key(), answer).orElseGet(() -> Stored.absent(row.key())))
                     : granted.apply(Long.parseLong(version.substring(0, version.indexOf('/'))));

@@ -20,7 +20,7 @@ final class ServerState {
     private final Database database;
     private final Connector connector;
     private final ServerLife server;
-    private volatile Consumer<String> onLoss = loss -> {};
+    private volatile Consumer<CommitLoss> onLoss = loss -> {};
     private final AtomicBoolean isReadOnly = new AtomicBoolean();
     private volatile boolean waitsForStandby;
     private volatile Runnable onNewLife = () -> {};
@@ -46,7 +46,7 @@ final class ServerState {
         this.server = server;
     }
 
-    void onLoss(Consumer<String> listener) {
+    void onLoss(Consumer<CommitLoss> listener) {
         onLoss = listener;
     }
 
@@ -56,23 +56,24 @@ final class ServerState {
 
     /** Takes the answer to {@link RowReader#READ}. */
     void heard(ResultSet row) throws SQLException {
-        if (noteLife(row)) {
+        CommitLoss loss = new CommitLoss(row.getString(8), row.getString(11));
+        if (noteLife(row, loss)) {
             onNewLife.run();
         }
         if (hasLostContact()) {
             contact = new Contact(connector.breaks(), row.getLong(1));
         }
-        onLoss.accept(row.getString(8));
+        onLoss.accept(loss);
         isReadOnly.set(row.getBoolean(9));
         waitsForStandby = row.getBoolean(10);
     }
 
     /** Returns whether another life has answered before, and this one never has. */
-    private synchronized boolean noteLife(ResultSet row) throws SQLException {
+    private synchronized boolean noteLife(ResultSet row, CommitLoss loss) throws SQLException {
         server.tells(row.getString(2), row.getLong(1), row.getLong(7));
         Seen before = present;
         Life life = server.now();
-        present = new Seen(life, !row.getString(8).isEmpty());
+        present = new Seen(life, loss.isPossible());
         if (before == null
                 || (before.life().id().equals(life.id()) && before.life().start() == life.start())) {
             return false;
