@@ -48,7 +48,7 @@ final class EpochNote {
 
     /** Combines the origin with the note, and writes the note if this client is the first to know. Empty if the epoch is over. */
     Optional<Long> lostUntil(Origin origin) throws Exception {
-        while (true) {
+        for (Optional<Stored> told = origin.note(); ; told = Optional.empty()) {
             Optional<String> found = IntStream.range(0, MAX_NUMBER)
                     .mapToObj(EpochNote::keyOf)
                     .filter(key -> store.life(key).id().equals(life.id()))
@@ -57,8 +57,9 @@ final class EpochNote {
                 return Optional.empty();
             }
             String key = found.get();
-            Optional<Stored> note =
-                    retries.send(deadline.required("the read of " + key), left -> store.read(key, left));
+            Optional<Stored> note = told.isPresent()
+                    ? told
+                    : retries.send(deadline.required("the read of " + key), left -> store.read(key, left));
             if (!store.life(key).name().equals(life.name())) {
                 return Optional.empty();
             }

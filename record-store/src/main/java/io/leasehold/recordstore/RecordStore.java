@@ -568,10 +568,11 @@ public interface RecordStore extends AutoCloseable {
      * @param now when the server told this, or earlier
      * @param timeline changes with each takeover and outlasts a restart; empty if the server has none. One that no client has noted shows a loss
      * @param whyNoGracePeriod for operators, with {@link Loss#IGNORED}; empty if there is nothing to say
+     * @param note the note of the epoch, if the store has found it in the same request. That saves its read
      * @hidden
      */
     @Internal
-    record Origin(Loss loss, long began, long now, String timeline, String whyNoGracePeriod) {
+    record Origin(Loss loss, long began, long now, String timeline, String whyNoGracePeriod, Optional<Stored> note) {
 
         /** Whether the life lacks grants of the one before. */
         public enum Loss {
@@ -583,6 +584,11 @@ public interface RecordStore extends AutoCloseable {
             RULED_OUT,
             /** The server does not tell, or the user does not want a grace period. */
             IGNORED
+        }
+
+        /** Without the note. */
+        public Origin(Loss loss, long began, long now, String timeline, String whyNoGracePeriod) {
+            this(loss, began, now, timeline, whyNoGracePeriod, Optional.empty());
         }
 
         /** Of a server that tells. */
