@@ -1,12 +1,15 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.Capability;
+import io.leasehold.Durations;
+import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.spi.RequestRunner;
+import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LinkageErrors;
 import io.leasehold.spi.ProviderBuilder;
 import io.leasehold.spi.WriteLeaseProvider;
@@ -38,6 +41,9 @@ public final class JdbcLeases implements ProviderBuilder {
     private static final int MIN_CONNECTIONS = 4;
     private static final String THREAD_NAME = "leasehold-jdbc";
     private static final Duration OPENING = Duration.ofSeconds(10);
+
+    /** The opening can do without the origin. It waits for it as long as the read before took, and this much longer. */
+    private static final Duration EXTRA_TIME_FOR_ORIGIN = Duration.ofSeconds(2);
 
     private final ConnectionSource database;
     private final boolean isPool;
@@ -135,7 +141,9 @@ public final class JdbcLeases implements ProviderBuilder {
             report(context, Capability.SURVIVES_POWER_LOSS, loss.inPowerCut());
         });
         try {
+            Deadline step = new Deadline(opening, LeaseClock.system());
             store.readSettings(opening);
+            store.askForOriginEarly(Durations.min(step.left(), step.elapsed().plus(EXTRA_TIME_FOR_ORIGIN)));
             return store;
         } catch (Exception e) {
             store.close();

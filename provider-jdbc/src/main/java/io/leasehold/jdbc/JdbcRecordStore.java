@@ -28,11 +28,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps each record in a row of a table. It runs the statements of {@link RowReader} and {@link RowWriter} as requests, and says what the database offers.
  */
 final class JdbcRecordStore extends BlockingStore<SqlConnection> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(JdbcLeases.class);
 
     /** Without notifications, each waiter reads the record at least eight times per ttl. */
     private static final WaitBound POLLING = new WaitBound(Duration.ofSeconds(1), 0.6);
@@ -93,6 +97,24 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
                         timeout,
                         connector.mayRepeatRead(),
                         (connection, left) -> read(connection, LeaseAdmin.SESSIONS, left));
+    }
+
+    /**
+     * Asks for the origin of the epoch now, so that the first acquire keeps its time for the grant. Writes nothing. If there is no answer, that acquire asks
+     * again. A server that can lose commits is not asked yet: only another client's note tells a new one of a restart, and that note may still come.
+     */
+    void askForOriginEarly(Duration timeout) throws InterruptedException {
+        if (!state.isDurablePrimary()) {
+            return;
+        }
+        Life life = state.life();
+        try {
+            origin(LeaseAdmin.CLEANUP, life, timeout).ifPresent(origin -> origins.keep(life, origin));
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception e) {
+            LOG.debug("the first acquire asks for the origin of the epoch again", e);
+        }
     }
 
     @Override
@@ -228,6 +250,10 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
             return Optional.of(GraceSetting.TURNED_OFF);
         } else if (table.database() == Database.H2) {
             return Optional.of(Origin.withoutGracePeriod("H2 does not tell when it has started"));
+        }
+        Optional<Origin> early = origins.keptFor(life);
+        if (early.isPresent()) {
+            return early;
         }
         return requests()
                 .send(

@@ -5,12 +5,14 @@ import io.leasehold.jdbc.ServerState.Seen;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
 import io.leasehold.recordstore.RecordStore.Origin.Loss;
+import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.spi.KeyNames;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Asks PostgreSQL, MariaDB or MySQL whether it has taken over from another server, or has restarted without its last commits. Thread-safe. */
 @NullMarked
@@ -43,12 +45,40 @@ final class OriginReader {
     private final Statements statements;
     private final ServerState state;
     private final RowReader reader;
+    private volatile @Nullable Kept kept;
+
+    /** An answer from before any call needed it. */
+    private record Kept(Life life, Origin origin) {}
 
     OriginReader(Database database, Statements statements, ServerState state, RowReader reader) {
         this.isMySql = database == Database.MYSQL;
         this.statements = statements;
         this.state = state;
         this.reader = reader;
+    }
+
+    /**
+     * Keeps the answer for a later call, unless it shows a loss. MariaDB and MySQL show one on a replica that accepts writes too, and that may take over
+     * much later.
+     */
+    void keep(Life life, Origin origin) {
+        if (origin.loss() != Loss.POSSIBLE) {
+            kept = new Kept(life, origin);
+        }
+    }
+
+    /** The answer that was kept for this life, with the server's present time. */
+    Optional<Origin> keptFor(Life life) {
+        return Optional.ofNullable(kept)
+                .filter(early -> early.life().seenNanos() == life.seenNanos())
+                .map(Kept::origin)
+                .map(old -> new Origin(
+                        old.loss(),
+                        old.began(),
+                        Math.max(old.now(), life.floor()),
+                        old.timeline(),
+                        old.whyNoGracePeriod(),
+                        old.note()));
     }
 
     /** Reads the row of the note, with a time at which the server had taken over. PostgreSQL adds its timeline, unless that is the first. */
@@ -78,24 +108,26 @@ final class OriginReader {
         long now = row.getLong(1);
         Optional<Seen> former = state.former();
         boolean hasLostCommits = former.filter(Seen::mayLoseCommits).isPresent() && life.start() > 0;
+        Optional<Stored> note = reader.recordIn(NOTE, row);
         String timeline = isMySql ? null : row.getString(TIMELINE_COLUMN);
         if (timeline != null) {
             long began = Math.min(now, row.getLong(TAKEOVER_COLUMN));
-            return new Origin(hasLostCommits ? Loss.POSSIBLE : Loss.UNKNOWN, began, now, timeline, "");
+            return new Origin(hasLostCommits ? Loss.POSSIBLE : Loss.UNKNOWN, began, now, timeline, "", note);
         }
         if (isMySql
                 && (row.getObject(TAKEOVER_COLUMN) != null
                         || former.filter(seen -> !serverId(seen.life()).equals(serverId(life)))
                                 .isPresent())) {
-            return new Origin(Loss.POSSIBLE, now, now);
+            return new Origin(Loss.POSSIBLE, now, now, "", "", note);
         }
         if (hasLostCommits) {
-            return new Origin(Loss.POSSIBLE, life.start(), now);
+            return new Origin(Loss.POSSIBLE, life.start(), now, "", "", note);
         }
-        if (row.getString(5) == null) {
+        if (note.isEmpty()) {
             return new Origin(Loss.UNKNOWN, 0, now); // there is no note to read
         }
-        return new Origin(Loss.UNKNOWN, isMySql ? now : life.start(), now); // MySQL may have taken over since its start
+        long began = isMySql ? now : life.start(); // MySQL may have taken over since its start
+        return new Origin(Loss.UNKNOWN, began, now, "", "", note);
     }
 
     private static String serverId(Life life) {

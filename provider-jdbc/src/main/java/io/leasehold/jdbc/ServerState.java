@@ -88,6 +88,11 @@ final class ServerState {
         return Optional.ofNullable(former);
     }
 
+    /** Whether the server that has answered last accepts writes, and keeps each commit in a power cut. */
+    synchronized boolean isDurablePrimary() {
+        return present != null && !present.mayLoseCommits() && !isReadOnly.get();
+    }
+
     boolean waitsForStandby() {
         return waitsForStandby;
     }
