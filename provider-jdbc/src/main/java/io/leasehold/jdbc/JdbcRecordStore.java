@@ -5,7 +5,6 @@ import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseRecord;
-import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
@@ -25,8 +24,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,9 +40,6 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
 
     /** Reading a row by its primary key costs the server little. Only the first waiter polls so often, and only while turns are short. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
-
-    private static final String TOO_SLOW =
-            "the database answers too slowly for the time that was left, so the grant was not sent";
 
     private final Connector connector;
     private final KeptConnection kept;
@@ -160,28 +154,11 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         return options.canCreate();
     }
 
-    /**
-     * A client's first grant of a new key follows up to four other requests, and may wait behind a heartbeat. If its answer would come too late, it is not
-     * sent: the next try is shorter, but a grant in doubt has to be given up first. A holder's write-back is worth sending without an answer.
-     */
     @Override
-    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws Exception {
-        Deadline deadline = new Deadline(timeout, LeaseClock.system());
-        AtomicBoolean isWithheld = new AtomicBoolean();
-        try {
-            return requests().send(timeout, this::isTurnedAway, (connection, untilAbort) -> {
-                if (isWithheld.get() || (record.beat() == 0 && connection.isSlowerThan(deadline.left()))) {
-                    isWithheld.set(true);
-                    // shows whether the server has recovered; without it, the runner would count a very fast answer
-                    var unused = read(connection, key, untilAbort);
-                    throw new LeaseUnavailableException(TOO_SLOW);
-                }
-                Row row = Row.of(key, record, options);
-                return connection.run(untilAbort, () -> writer.create(connection, row, cleanup));
-            });
-        } catch (TimeoutException | SQLException e) {
-            throw isWithheld.get() ? new LeaseUnavailableException(TOO_SLOW, e) : e;
-        }
+    protected Written create(
+            SqlConnection connection, String key, LeaseRecord record, Version cleanup, Duration timeout)
+            throws SQLException {
+        return connection.run(timeout, () -> writer.create(connection, Row.of(key, record, options), cleanup));
     }
 
     @Override
