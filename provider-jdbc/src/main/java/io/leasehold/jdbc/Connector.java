@@ -34,6 +34,12 @@ final class Connector implements ConnectionDriver<SqlConnection> {
 
     private static final Duration MAX_WAIT_FOR_SPARE = Duration.ofSeconds(10);
 
+    /** A first key on MySQL borrows four times, which makes nine round trips. From here on, they no longer fit into the 5 s of an attempt. */
+    private static final Duration SLOW_PREPARATION = Duration.ofMillis(500);
+
+    /** Covers the rest of that attempt, and the next one. */
+    private static final Duration COUNTS_AS_SLOW_FOR = Duration.ofSeconds(10);
+
     private final ConnectionSource source;
     private final boolean isPool;
     private final Semaphore slots;
@@ -44,6 +50,7 @@ final class Connector implements ConnectionDriver<SqlConnection> {
     private final AtomicReference<@Nullable SqlConnection> anchor = new AtomicReference<>();
     private volatile boolean hasGivenTwo;
     private volatile Duration fastestOpening = MAX_WAIT_FOR_SPARE;
+    private volatile Deadline slowToBorrow = new Deadline(Duration.ZERO, LeaseClock.system());
 
     /** The runner needs a lower bound than this one, so that the spare connection fits. */
     Connector(ConnectionSource source, boolean isPool, int maxConnections) {
@@ -77,7 +84,11 @@ final class Connector implements ConnectionDriver<SqlConnection> {
         }
         try {
             SqlConnection connection = new SqlConnection(jdbc, isPool, autoCommit, breaks::incrementAndGet);
+            Deadline preparation = new Deadline(SLOW_PREPARATION, LeaseClock.system());
             autoCommit.turnOn(jdbc);
+            if (preparation.isOver() && hasGivenTwo) { // the very first one also loads classes and examines the server
+                slowToBorrow = new Deadline(COUNTS_AS_SLOW_FOR, LeaseClock.system());
+            }
             return connection;
         } catch (SQLException | RuntimeException | Error e) {
             discardIfDead(jdbc, false);
@@ -223,6 +234,11 @@ final class Connector implements ConnectionDriver<SqlConnection> {
 
     boolean isPool() {
         return isPool;
+    }
+
+    /** Whether the server has lately been slow to prepare a connection. The wait for a busy pool does not count. */
+    boolean isSlowToBorrow() {
+        return !slowToBorrow.isOver();
     }
 
     /** Whether two connections were ever open together. */

@@ -26,7 +26,8 @@ import javax.sql.DataSource;
  * }</pre>
  *
  * <p>The provider takes a connection for each request, on a thread of its own. So a lease is never part of the application's transaction. While
- * leases are held or awaited, it keeps one connection for heartbeats, unless the pool has no other.
+ * leases are held or awaited, it keeps one connection for heartbeats, unless the pool has no other. It also keeps one for some seconds if a slow server
+ * makes borrowing expensive.
  *
  * <p>PostgreSQL notifies clients that wait. On other databases such a client reads the record, at most 100 times a second. The longer a lease is
  * held, the rarer these reads are.

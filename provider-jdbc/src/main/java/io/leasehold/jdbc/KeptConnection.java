@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the store keeps a connection of the application's pool. It does so while leases are held, so that heartbeats never wait for the work
- * that they protect. But the pool must have given two connections once: a single one may be all that the application has. Thread-safe.
+ * that they protect. It also does while borrowing is slow, so that the requests of a call do not each pay for it. But the pool must have given two
+ * connections once: a single one may be all that the application has. Thread-safe.
  */
 final class KeptConnection {
 
@@ -50,7 +51,7 @@ final class KeptConnection {
     }
 
     synchronized boolean isKept() {
-        return isNeeded() && connector.hasGivenTwo();
+        return (isNeeded() || connector.isSlowToBorrow()) && connector.hasGivenTwo();
     }
 
     private boolean isNeeded() {
