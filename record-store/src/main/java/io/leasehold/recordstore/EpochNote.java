@@ -74,9 +74,8 @@ final class EpochNote {
             if (!isNews) {
                 return Optional.of(byBoth);
             }
-            long own = origin.loss() == Loss.RULED_OUT ? byBoth : origin.began();
-            if (write(key, note.map(Stored::version).orElse(Version.ABSENT), origin, own)) {
-                return Optional.of(own);
+            if (write(key, note.map(Stored::version).orElse(Version.ABSENT), origin)) {
+                return Optional.of(origin.began());
             }
         }
     }
@@ -93,11 +92,11 @@ final class EpochNote {
         return Long.parseLong(time);
     }
 
-    private boolean write(String key, Version expected, Origin origin, long lostUntil) throws Exception {
+    private boolean write(String key, Version expected, Origin origin) throws Exception {
         LeaseRecord note = life.sign(new LeaseRecord.Builder(key)
                 .generation(GENERATION)
                 .attributes(
-                        Map.of(EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(lostUntil)))
+                        Map.of(EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(origin.began())))
                 .build());
         return retries.send(
                         deadline.required("the write of " + key),

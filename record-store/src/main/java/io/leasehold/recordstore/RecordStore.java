@@ -580,8 +580,6 @@ public interface RecordStore extends AutoCloseable {
             POSSIBLE,
             /** This client has no sign of that, but another one may have left a note. */
             UNKNOWN,
-            /** This client knows that it does not, although others would suspect it. */
-            RULED_OUT,
             /** The server does not tell, or the user does not want a grace period. */
             IGNORED
         }

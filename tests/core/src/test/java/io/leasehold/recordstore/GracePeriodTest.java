@@ -76,24 +76,6 @@ class GracePeriodTest {
     }
 
     @Test
-    void aClientThatKnowsBetterSparesTheOthersTheWait() throws Exception {
-        begin("second", Loss.RULED_OUT);
-        bench.release(bench.a, bench.grant(bench.a, "h").leaseId());
-
-        bench.store.origin = new Origin(Loss.POSSIBLE, NOW, NOW);
-        Bench.granted(bench.acquire(bench.b, Bench.onKey("another", Bench.request("new", 0))));
-    }
-
-    @Test
-    void aNoteOfALossCountsMoreThanWhatAClientHasSeenBefore() {
-        begin("second", Loss.POSSIBLE);
-        assertThatThrownBy(() -> bench.grant(bench.a, "h")).hasMessageContaining("grace period");
-
-        bench.store.origin = new Origin(Loss.RULED_OUT, NOW, NOW);
-        assertThatThrownBy(() -> bench.grant(bench.b, "h")).hasMessageContaining("grace period");
-    }
-
-    @Test
     void aSeatWhoseSizeIsOnAnotherServerChecksItAtEachHeartbeat() throws Exception {
         String size = "name/~group/size-1";
         bench.store.elsewhere.put(size, new Life("other", NOW, bench.clock.nanoTime()));

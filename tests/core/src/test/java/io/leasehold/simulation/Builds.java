@@ -101,6 +101,7 @@ final class Builds {
                 .replace("LeaseSpec.Copies.waitsOutFinishedHold(keys.spec())", "Stay.of(keys.spec()).awaitsFinishedHold()")
                 .replace("LeaseSpec.Copies::waitsOutFinishedHold", "any -> Stay.of(any).awaitsFinishedHold()")
                 .replace("LeaseSpec.Copies::waitsOutGracePeriod", "any -> Stay.of(any).reaches(Stay.Reach.GRACE_PERIOD)")
+                .replace("origin.loss() == Loss.RULED_OUT", "false")
                 .replace("SharedPhrases.usesServerClock", "io.leasehold.internal.StoreTraits.usesServerClock")
                 .replaceAll("\\bStay\\.", "io.leasehold.internal.Stay.");
     }
