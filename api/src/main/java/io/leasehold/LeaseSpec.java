@@ -1,7 +1,7 @@
 package io.leasehold;
 
-import io.leasehold.internal.Stay;
 import io.leasehold.internal.Internal;
+import io.leasehold.internal.Stay;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.leasehold.client;
 
-import io.leasehold.internal.Stay;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Durations;
 import io.leasehold.HolderId;
@@ -12,6 +11,7 @@ import io.leasehold.ProviderTraits;
 import io.leasehold.client.Piggyback.LocalTurns;
 import io.leasehold.internal.FailureDetector;
 import io.leasehold.internal.InGracePeriod;
+import io.leasehold.internal.Stay;
 import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest.Patience;

@@ -1,11 +1,11 @@
 package io.leasehold.internal;
 
-import java.util.stream.IntStream;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -46,6 +46,8 @@ public final class ConclusiveRead {
 
     /** As {@link #check}, after a scan. */
     public void checkWholeStore() throws InterruptedException {
-        check(IntStream.range(0, KEYS_ON_EACH_SERVER).mapToObj(Integer::toString).toList());
+        check(IntStream.range(0, KEYS_ON_EACH_SERVER)
+                .mapToObj(Integer::toString)
+                .toList());
     }
 }

@@ -1,11 +1,11 @@
 package io.leasehold.internal;
 
-import java.util.function.Supplier;
-import java.util.Collection;
 import io.leasehold.LeaseClient;
 import io.leasehold.Watch;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** A server that may have lost grants makes no new ones for one ttl. A provider's admin tells the client and the operator's tools about that here. */

@@ -1,12 +1,12 @@
 package io.leasehold.move;
 
-import io.leasehold.LeaseUnavailableException;
-import io.leasehold.internal.InGracePeriod;
-import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.ConclusiveRead;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.internal.move.MoveRecord;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.spi.Deadline;

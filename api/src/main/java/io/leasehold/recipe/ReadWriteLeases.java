@@ -1,11 +1,11 @@
 package io.leasehold.recipe;
 
-import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;
 import io.leasehold.recipe.internal.RecipeAttributes;

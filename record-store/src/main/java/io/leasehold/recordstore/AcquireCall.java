@@ -1,7 +1,7 @@
 package io.leasehold.recordstore;
 
-import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseRecord;
+import io.leasehold.LeaseSpec;
 import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.RecordCache.Known;
 import io.leasehold.recordstore.RecordStore.Life;

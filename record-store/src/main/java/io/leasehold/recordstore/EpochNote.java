@@ -95,8 +95,8 @@ final class EpochNote {
     private boolean write(String key, Version expected, Origin origin) throws Exception {
         LeaseRecord note = life.sign(new LeaseRecord.Builder(key)
                 .generation(GENERATION)
-                .attributes(
-                        Map.of(EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(origin.began())))
+                .attributes(Map.of(
+                        EPOCH, life.name(), TIMELINE, origin.timeline(), LOST_UNTIL, Long.toString(origin.began())))
                 .build());
         return retries.send(
                         deadline.required("the write of " + key),

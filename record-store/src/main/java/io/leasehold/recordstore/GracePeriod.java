@@ -1,9 +1,5 @@
 package io.leasehold.recordstore;
 
-import io.leasehold.internal.InGracePeriod;
-import java.util.HashSet;
-import java.util.function.Supplier;
-import java.util.Collection;
 import com.github.benmanes.caffeine.cache.Cache;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
@@ -12,17 +8,21 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.Watch;
 import io.leasehold.internal.GracePeriods;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,7 +99,8 @@ final class GracePeriod implements GracePeriods {
             }
             servers.add(store.life(key).id());
             Optional<Duration> age = known.flatMap(this::age);
-            if (known.isEmpty() || (age.isPresent() && age.get().minus(lately.get()).compareTo(ttl) < 0)) {
+            if (known.isEmpty()
+                    || (age.isPresent() && age.get().minus(lately.get()).compareTo(ttl) < 0)) {
                 Duration left = known.map(epoch -> left(epoch, ttl)).orElse(Duration.ZERO);
                 throw InGracePeriod.refusal(LeaseRecord.neverUsed(key), Durations.max(MOMENT, left));
             }
@@ -177,9 +178,8 @@ final class GracePeriod implements GracePeriods {
         Optional<String> whyNever = learnPresent(key, ttl, timeout)
                 .map(known -> known.origin().whyNoGracePeriod())
                 .filter(why -> !why.isEmpty());
-        Duration left = epochs.asMap().values().stream()
-                .map(known -> left(known, ttl))
-                .reduce(Duration.ZERO, Durations::max);
+        Duration left =
+                epochs.asMap().values().stream().map(known -> left(known, ttl)).reduce(Duration.ZERO, Durations::max);
         return new Status(left, whyNever);
     }
 

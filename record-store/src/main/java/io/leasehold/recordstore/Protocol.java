@@ -1,6 +1,5 @@
 package io.leasehold.recordstore;
 
-import io.leasehold.internal.InGracePeriod;
 import io.leasehold.Capability;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
@@ -12,6 +11,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
 import io.leasehold.UnsafeBackendException;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.OwnSessions.Slot;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Version;

@@ -1,7 +1,5 @@
 package io.leasehold.recordstore;
 
-import java.util.function.Supplier;
-import java.util.Collection;
 import io.leasehold.Durations;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
@@ -15,12 +13,14 @@ import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,5 @@
 package io.leasehold.internal.move;
 
-import io.leasehold.internal.Stay;
 import io.leasehold.Durations;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
@@ -19,6 +18,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.internal.AsyncAcquire;
 import io.leasehold.internal.AttributeSize;
+import io.leasehold.internal.Stay;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

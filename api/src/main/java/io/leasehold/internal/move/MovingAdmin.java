@@ -1,7 +1,5 @@
 package io.leasehold.internal.move;
 
-import java.util.function.Supplier;
-import java.util.Collection;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
@@ -9,11 +7,13 @@ import io.leasehold.internal.GracePeriods;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** What operators may do through a client that moves. After the switch, all of it concerns the new store alone. Thread-safe. */

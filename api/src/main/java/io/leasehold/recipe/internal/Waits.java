@@ -1,6 +1,5 @@
 package io.leasehold.recipe.internal;
 
-import io.leasehold.internal.Stay;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
@@ -8,6 +7,7 @@ import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.internal.InGracePeriod;
+import io.leasehold.internal.Stay;
 import io.leasehold.internal.shutdown.RecipeWait;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.Deadline;

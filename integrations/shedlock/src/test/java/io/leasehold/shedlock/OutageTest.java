@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.LeaseRecord;
-import io.leasehold.internal.InGracePeriod;
-import io.leasehold.testing.FlakyProvider;
-import org.junit.jupiter.api.Timeout;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recipe.internal.jobs.JobMemory;
+import io.leasehold.testing.FlakyProvider;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.ManualClock;
@@ -28,6 +27,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** The store is away when a job is due. Virtual time passes only while a call pauses. */
 class OutageTest {

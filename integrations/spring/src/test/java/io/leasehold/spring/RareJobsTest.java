@@ -31,8 +31,8 @@ class RareJobsTest {
             ProviderTraits.of(Duration.ofMillis(50), Capability.CLOCK_FREE_EXPIRY);
 
     private final ManualClock clock = new ManualClock();
-    private ScriptedProvider store = new ScriptedProvider(
-            clock, WITHOUT_SERVER_CLOCK.withdraw(Capability.CLOCK_FREE_EXPIRY, "in any words"));
+    private ScriptedProvider store =
+            new ScriptedProvider(clock, WITHOUT_SERVER_CLOCK.withdraw(Capability.CLOCK_FREE_EXPIRY, "in any words"));
     private UnaryOperator<LeaseSpec> specs = spec -> spec;
     private String cron = NIGHTLY;
 

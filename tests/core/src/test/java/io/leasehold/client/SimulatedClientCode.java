@@ -2,8 +2,8 @@ package io.leasehold.client;
 
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.LeaseId;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;

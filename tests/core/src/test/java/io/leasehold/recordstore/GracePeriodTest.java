@@ -6,18 +6,18 @@ import static io.leasehold.recordstore.Bench.TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.List;
-import io.leasehold.internal.GracePeriods;
 import io.leasehold.LeaseOutcomeUnknownException;
-import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.GracePeriods;
 import io.leasehold.recordstore.RecordStore.Life;
 import io.leasehold.recordstore.RecordStore.Origin;
 import io.leasehold.recordstore.RecordStore.Origin.Loss;
 import io.leasehold.recordstore.TestStore.Entry;
+import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -79,8 +79,8 @@ class GracePeriodTest {
     void aSeatWhoseSizeIsOnAnotherServerChecksItAtEachHeartbeat() throws Exception {
         String size = "name/~group/size-1";
         bench.store.elsewhere.put(size, new Life("other", NOW, bench.clock.nanoTime()));
-        LeaseGuard seat = Bench.granted(
-                bench.acquire(bench.a, Bench.onKey("name/~group/seat-4", Bench.request("member", 0))));
+        LeaseGuard seat =
+                Bench.granted(bench.acquire(bench.a, Bench.onKey("name/~group/seat-4", Bench.request("member", 0))));
 
         HeartbeatResult result = bench.a.heartbeat(new Heartbeat(seat, 1, true), TIMEOUT);
         assertThat(bench.b.inspect(size, TIMEOUT).orElseThrow().term()).isEqualTo(2);
@@ -93,8 +93,8 @@ class GracePeriodTest {
 
     @Test
     void aSeatCostsNoFurtherRequestOutsideAGracePeriod() throws Exception {
-        LeaseGuard seat = Bench.granted(
-                bench.acquire(bench.a, Bench.onKey("name/~group/seat-4", Bench.request("member", 0))));
+        LeaseGuard seat =
+                Bench.granted(bench.acquire(bench.a, Bench.onKey("name/~group/seat-4", Bench.request("member", 0))));
         int before = bench.store.reads + bench.store.writes;
         bench.beat(bench.a, seat);
         assertThat(bench.store.reads + bench.store.writes - before).isOne();

@@ -95,12 +95,16 @@ final class Builds {
 
     /** The previous release is compiled against today's public types, so its sources lose what those no longer have. */
     private static String forTodaysApi(String source) {
-        return source.replaceAll("LeaseSpec.Copies.waitingAs\\((\\w+), (.*)\\);", "LeaseSpec.Copies.withStay($2, Stay.of($1));")
+        return source.replaceAll(
+                        "LeaseSpec.Copies.waitingAs\\((\\w+), (.*)\\);", "LeaseSpec.Copies.withStay($2, Stay.of($1));")
                 .replaceAll("InGracePeriod.toStayFor\\(([\\w.]+), ", "Stay.of($1).forGracePeriod(")
                 .replace("LeaseSpec.Copies.takesFinishedHold(spec)", "Stay.of(spec).takesFinishedHold()")
-                .replace("LeaseSpec.Copies.waitsOutFinishedHold(keys.spec())", "Stay.of(keys.spec()).awaitsFinishedHold()")
+                .replace(
+                        "LeaseSpec.Copies.waitsOutFinishedHold(keys.spec())",
+                        "Stay.of(keys.spec()).awaitsFinishedHold()")
                 .replace("LeaseSpec.Copies::waitsOutFinishedHold", "any -> Stay.of(any).awaitsFinishedHold()")
-                .replace("LeaseSpec.Copies::waitsOutGracePeriod", "any -> Stay.of(any).reaches(Stay.Reach.GRACE_PERIOD)")
+                .replace(
+                        "LeaseSpec.Copies::waitsOutGracePeriod", "any -> Stay.of(any).reaches(Stay.Reach.GRACE_PERIOD)")
                 .replace("origin.loss() == Loss.RULED_OUT", "false")
                 .replace("SharedPhrases.usesServerClock", "io.leasehold.internal.StoreTraits.usesServerClock")
                 .replaceAll("\\bStay\\.", "io.leasehold.internal.Stay.");

@@ -1,7 +1,7 @@
 package io.leasehold.simulation;
 
-import io.leasehold.LeaseId;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseProvider;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;

@@ -20,7 +20,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ClientSchedulesTest {
 
     static Stream<Schedule> schedules() {
-        return Stream.of(TermSchedules.all(), AdmissionSchedules.all(), FailoverSchedules.all(), RecipeFailoverSchedules.all(), OwnGrantSchedules.all())
+        return Stream.of(
+                        TermSchedules.all(),
+                        AdmissionSchedules.all(),
+                        FailoverSchedules.all(),
+                        RecipeFailoverSchedules.all(),
+                        OwnGrantSchedules.all())
                 .flatMap(all -> all);
     }
 

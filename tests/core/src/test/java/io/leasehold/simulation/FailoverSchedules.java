@@ -1,7 +1,7 @@
 package io.leasehold.simulation;
 
-import io.leasehold.LeaseAdmin;
 import io.leasehold.Lease;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseRecord;

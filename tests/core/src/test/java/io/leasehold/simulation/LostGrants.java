@@ -65,7 +65,12 @@ final class LostGrants {
         world.time.pass(0.35 * ttl);
         if (world.counted("grants written back") > before) {
             boolean isTurn = holder.isFromQueue && record.beat() == 0;
-            world.count(isTurn ? "turns written back" : record.session().isEmpty() ? "plain grants written back" : "leases of sessions written back");
+            world.count(
+                    isTurn
+                            ? "turns written back"
+                            : record.session().isEmpty()
+                                    ? "plain grants written back"
+                                    : "leases of sessions written back");
         }
         if (wasHealthy && world.code.size() == 1 && world.progress.wasLostAs(holder.lease, LossReason.MISSING)) {
             world.fail(Check.LOSS, "%s is not written back", holder.lease.fence());

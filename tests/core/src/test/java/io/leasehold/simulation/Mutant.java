@@ -96,9 +96,7 @@ enum Mutant {
     RELEASE_GRANTS_IN_THE_GRACE_PERIOD(
             "recordstore/CasLoop.java", "&& graceLeft(record, life, record.queue().get(0).ttl()).isZero()", ""),
     OLD_TURN_CONFIRMED_IN_THE_GRACE_PERIOD(
-            "recordstore/AcquireCall.java",
-            "names(record) ? attempts.issued(request.leaseId()) :",
-            "names(record) ||"),
+            "recordstore/AcquireCall.java", "names(record) ? attempts.issued(request.leaseId()) :", "names(record) ||"),
     HOLD_REFUSED_IN_THE_GRACE_PERIOD("recordstore/AcquireCall.java", "&& !isOfValidLease(record)", ""),
     REFUSAL_RESTS_ON_A_REMEMBERED_RECORD(
             "recordstore/CasLoop.java", "if (isRead || InGracePeriod", "if (true || InGracePeriod"),
@@ -106,9 +104,7 @@ enum Mutant {
     NOTE_TELLS_NO_AGE(
             "recordstore/EpochNote.java", "Optional.of(byBoth)", "Optional.of(byBoth == 0 ? 0 : origin.began())"),
     NOTE_OF_A_FORMER_EPOCH_IGNORED(
-            "recordstore/EpochNote.java",
-            ": Math.min(origin.began(), timeIn(key, noted));",
-            ": 0;"),
+            "recordstore/EpochNote.java", ": Math.min(origin.began(), timeIn(key, noted));", ": 0;"),
     NO_WRITE_BACK("recordstore/HeartbeatCall.java", "if (granted.isEmpty() ||", "if (true ||"),
     WRITE_BACK_WITHOUT_A_GRACE_PERIOD(
             "recordstore/HeartbeatCall.java", "|| graceLeft(found, store.life(key), guard.ttl()).isZero()", ""),
@@ -122,7 +118,8 @@ enum Mutant {
     IDLE_CLIENT_LEAVES_NO_NOTE(
             "client/ProviderConnection.java", "threads.request(() -> learnGracePeriod(periods));", ""),
     NOBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "forGracePeriod(error)", "forGracePeriod(null)"),
-    EVERYBODY_STAYS_FOR_THE_GRACE_PERIOD("client/Waiters.java", "Stay.of(caller.spec)", "Stay.of(caller.spec.waitOutDeadHolder())"),
+    EVERYBODY_STAYS_FOR_THE_GRACE_PERIOD(
+            "client/Waiters.java", "Stay.of(caller.spec)", "Stay.of(caller.spec.waitOutDeadHolder())"),
     TURN_NOT_WRITTEN_BACK("recordstore/OwnAttempts.java", "own.sent == null ? own.joined : own.sent", "own.sent"),
     HOLD_OF_A_TURN_REFUSED_IN_THE_GRACE_PERIOD("recordstore/AcquireCall.java", "|| attempts.waited(id)", ""),
     EPOCH_THAT_IS_OVER_HAS_NO_GRACE_PERIOD("recordstore/GracePeriod.java", ".orElse(MOMENT)", ".orElse(Duration.ZERO)"),
@@ -132,7 +129,8 @@ enum Mutant {
     // see RecipeFailoverSchedules
     SIZE_NOT_WRITTEN_BACK("recordstore/SeatSizes.java", "if (!sizes.isEmpty() &&", "if (false &&"),
     SIZE_WRITTEN_BACK_WITH_THE_TERM_OF_ITS_SEAT("recordstore/SeatSizes.java", "grantedTerm() + 1", "grantedTerm()"),
-    READ_TRUSTED_IN_THE_GRACE_PERIOD("recordstore/StoreAdmin.java", "protocol.grace.requireNone(keys, ttl, lately);", ""),
+    READ_TRUSTED_IN_THE_GRACE_PERIOD(
+            "recordstore/StoreAdmin.java", "protocol.grace.requireNone(keys, ttl, lately);", ""),
     READ_JUDGED_BY_ITS_END("recordstore/GracePeriod.java", ".minus(lately.get())", ""),
 
     // see OwnGrantSchedules

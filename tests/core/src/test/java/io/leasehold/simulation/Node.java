@@ -1,12 +1,12 @@
 package io.leasehold.simulation;
 
-import java.util.ArrayList;
-import java.util.List;
-import io.leasehold.LeaseEvent;
-import io.leasehold.LeaseId;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseEvent;
+import io.leasehold.LeaseId;
 import io.leasehold.ProviderOpener;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** One process with its production client. */

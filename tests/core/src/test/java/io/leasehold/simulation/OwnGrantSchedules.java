@@ -1,15 +1,15 @@
 package io.leasehold.simulation;
 
-import io.leasehold.LeaseId;
-import java.util.Optional;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseException;
+import io.leasehold.LeaseId;
 import io.leasehold.LeaseSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

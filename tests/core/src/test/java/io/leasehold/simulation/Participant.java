@@ -1,9 +1,8 @@
 package io.leasehold.simulation;
 
-import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.Lease;
-import java.util.Optional;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -11,6 +10,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** A process that uses a recipe. Its client blocks in virtual time, and it can be paused between any two calls of the recipe. */

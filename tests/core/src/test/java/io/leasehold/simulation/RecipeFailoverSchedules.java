@@ -114,9 +114,7 @@ final class RecipeFailoverSchedules {
     /** The write of the size is slow, so that the failover can fall between it and the seat's. */
     private void joinAndLoseSize() throws InterruptedException {
         join(4);
-        world.network.steer(message -> seatRecords() > 4
-                ? new double[] {0.1}
-                : world.network.calm(message));
+        world.network.steer(message -> seatRecords() > 4 ? new double[] {0.1} : world.network.calm(message));
         double start = world.time.now();
         join(1);
         world.network.steer(world.network::calm);

@@ -2,16 +2,16 @@ package io.leasehold.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Set;
-import java.util.List;
 import io.leasehold.recipe.SimulatedRecipes;
 import io.leasehold.simulation.RecipeWorld.Use;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
@@ -206,15 +206,18 @@ class RecipeSimulationTest {
     @ParameterizedTest
     @EnumSource
     void noSeedWithFailoversBreaksAPromise(Recipe recipe) {
-        Seeds seeds = Seeds.play(
-                FIRST_SEED, SEEDS, seed -> playWithFailovers(recipe, seed, new SimulatedRecipes()));
+        Seeds seeds = Seeds.play(FIRST_SEED, SEEDS, seed -> playWithFailovers(recipe, seed, new SimulatedRecipes()));
         System.out.printf("%s, %d seeds with failovers from %d: %s%n", recipe, SEEDS, FIRST_SEED, seeds.counts);
         assertThat(seeds.failed).as("failed seeds").isEmpty();
         if (SEEDS >= 10) {
             assertThat(seeds.counts).containsKeys("failovers", "restarts without data", "failovers before a read");
-            assertThat(seeds.counts.get("grants written back")).as("write-backs").isGreaterThan(4 * SEEDS);
-            recipe.heldParts().forEach(part ->
-                    assertThat(seeds.counts.get("written back: " + part)).as(part).isGreaterThan(SEEDS / 2));
+            assertThat(seeds.counts.get("grants written back"))
+                    .as("write-backs")
+                    .isGreaterThan(4 * SEEDS);
+            recipe.heldParts()
+                    .forEach(part -> assertThat(seeds.counts.get("written back: " + part))
+                            .as(part)
+                            .isGreaterThan(SEEDS / 2));
         }
     }
 

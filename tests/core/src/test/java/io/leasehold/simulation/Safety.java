@@ -1,14 +1,14 @@
 package io.leasehold.simulation;
 
-import io.leasehold.spi.LeaseRules;
-import io.leasehold.recipe.RecipeKey;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.RecipeKey;
 import io.leasehold.spi.CleanupProgress;
+import io.leasehold.spi.LeaseRules;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -183,7 +183,8 @@ final class Safety {
         world.count("grants written back");
         String key = after.key();
         RecipeKey.parse(key)
-                .map(part -> part.part() == RecipeKey.Part.SEAT && part.number() > 3 ? "SEAT above the fourth" : part.part())
+                .map(part ->
+                        part.part() == RecipeKey.Part.SEAT && part.number() > 3 ? "SEAT above the fourth" : part.part())
                 .ifPresent(part -> world.count("written back: " + part));
         if (!granted.getOrDefault(key, Set.of()).contains(after.leaseId().orElseThrow())
                 || after.generation() < before.generation()) {
@@ -208,8 +209,9 @@ final class Safety {
         boolean isRevokedNow = after.revoked()
                 .filter(act -> act.leaseId().equals(id) && act.why().startsWith(LeaseAdmin.Urgency.NOW.name()))
                 .isPresent();
-        boolean isOfOneProcess =
-                after.leaseId().filter(next -> world.progress.areOfOneProcess(id, next)).isPresent();
+        boolean isOfOneProcess = after.leaseId()
+                .filter(next -> world.progress.areOfOneProcess(id, next))
+                .isPresent();
         if (isOfOneProcess && after.claim().isZero() && world.time.now() < grantedAt + world.scenario.ttl / 2) {
             world.count("own grants taken back");
         }

@@ -75,7 +75,9 @@ class SimulationTest {
     void r15_1_noSeedBreaksAPromise() throws IOException {
         Seeds seeds = play(FIRST_SEED, SEEDS);
         if (SEEDS >= 40) {
-            assertThat(seeds.counts.get("grants written back")).as("write-backs").isGreaterThan(SEEDS / 4);
+            assertThat(seeds.counts.get("grants written back"))
+                    .as("write-backs")
+                    .isGreaterThan(SEEDS / 4);
         }
         if (SEEDS >= 200) {
             requireNotIdle(seeds.counts);

@@ -1,6 +1,5 @@
 package io.leasehold.recipe.internal.jobs;
 
-import io.leasehold.internal.StoreTraits;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
@@ -9,6 +8,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderTraits;
+import io.leasehold.internal.StoreTraits;
 import io.leasehold.internal.shutdown.ShutdownHook;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
@@ -74,8 +74,7 @@ public final class OutageRepeats {
 
     /** A store that restarts empty has forgotten a run that another instance has begun. */
     private static boolean isKnownToForget(ProviderTraits traits) {
-        return StoreTraits.areKnown(traits)
-                && !traits.capabilities().contains(Capability.SURVIVES_RESTART);
+        return StoreTraits.areKnown(traits) && !traits.capabilities().contains(Capability.SURVIVES_RESTART);
     }
 
     /** False if the client closes or the JVM shuts down. A framework may wait for this job before it closes the client, so the JVM's hook must tell. */

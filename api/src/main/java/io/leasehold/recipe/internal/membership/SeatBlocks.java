@@ -1,12 +1,12 @@
 package io.leasehold.recipe.internal.membership;
 
-import io.leasehold.internal.SeatKeys;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseFencedException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.SeatKeys;
 import io.leasehold.recipe.RecipeKey.Part;
 import io.leasehold.recipe.internal.slots.DerivedKeys;
 import java.time.Duration;

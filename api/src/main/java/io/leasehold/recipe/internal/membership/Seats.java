@@ -1,6 +1,5 @@
 package io.leasehold.recipe.internal.membership;
 
-import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
@@ -8,6 +7,7 @@ import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeKey.Part;
 import io.leasehold.recipe.internal.Waits;

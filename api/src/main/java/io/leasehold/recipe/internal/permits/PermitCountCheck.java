@@ -1,9 +1,9 @@
 package io.leasehold.recipe.internal.permits;
 
-import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.Durations;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.recipe.CountMismatchException;
 import io.leasehold.recipe.RecipeKey.Part;

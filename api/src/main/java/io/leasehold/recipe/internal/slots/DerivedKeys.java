@@ -1,9 +1,9 @@
 package io.leasehold.recipe.internal.slots;
 
-import io.leasehold.internal.Stay;
 import io.leasehold.Lease;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.Stay;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeKey.Kind;
 import io.leasehold.recipe.RecipeKey.Part;

@@ -1,6 +1,5 @@
 package io.leasehold.recipe.internal.slots;
 
-import io.leasehold.internal.Stay;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.Capability;
 import io.leasehold.Lease;
@@ -8,6 +7,7 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.internal.FailureDetector;
+import io.leasehold.internal.Stay;
 import io.leasehold.internal.SuspectedDeadHolder;
 import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.recipe.RecipeKey;

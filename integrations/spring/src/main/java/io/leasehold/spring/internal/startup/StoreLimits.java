@@ -1,11 +1,10 @@
 package io.leasehold.spring.internal.startup;
 
-import io.leasehold.internal.StoreTraits;
-import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
+import io.leasehold.internal.StoreTraits;
 import io.leasehold.internal.lockservice.NotOffered;
 import io.leasehold.spring.LeaseSetupException;
 import io.leasehold.spring.internal.method.LeasedMethod;
