@@ -123,7 +123,7 @@ final class OwnGrantSchedules {
     private void twoThreadsReclaim() throws InterruptedException {
         LeaseSpec stable = SPEC.reclaimAs(HolderId.of("stable"));
         Node predecessor = world.node("predecessor");
-        predecessor.client.tryAcquire(stable).orElseThrow();
+        Lease unused = predecessor.client.tryAcquire(stable).orElseThrow();
         predecessor.crash();
         expectOneOfTwoThreadsGranted(stable);
     }
