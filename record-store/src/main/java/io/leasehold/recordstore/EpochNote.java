@@ -38,6 +38,7 @@ final class EpochNote {
     private final IdempotentRetries retries;
     private final Life life;
     private final Deadline deadline;
+    private boolean isDue;
 
     EpochNote(RecordStore store, IdempotentRetries retries, Life life, Deadline deadline) {
         this.store = store;
@@ -70,14 +71,19 @@ final class EpochNote {
             long byBoth = isOfThisEpoch ? timeIn(key, noted) : Math.min(origin.began(), timeIn(key, noted));
             boolean isNewTimeline =
                     !origin.timeline().isEmpty() && !origin.timeline().equals(noted.get(TIMELINE));
-            boolean isNews = isNewTimeline || (origin.loss() != Loss.UNKNOWN && !isOfThisEpoch);
-            if (!isNews) {
+            isDue = isNewTimeline || (origin.loss() != Loss.UNKNOWN && !isOfThisEpoch);
+            if (!isDue) {
                 return Optional.of(byBoth);
             }
             if (write(key, note.map(Stored::version).orElse(Version.ABSENT), origin)) {
                 return Optional.of(origin.began());
             }
         }
+    }
+
+    /** Whether the last note that was read adds nothing to the origin, and so was to be replaced. */
+    boolean isDue() {
+        return isDue;
     }
 
     private static String keyOf(int number) {

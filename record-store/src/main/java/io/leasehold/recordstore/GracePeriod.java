@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.Watch;
@@ -45,12 +46,20 @@ final class GracePeriod implements GracePeriods {
     private final LeaseClock clock;
     private final IdempotentRetries retries;
     private final Cache<Epoch, Known> epochs = RecordCache.bounded(MAX_EPOCHS);
+
+    /** Epochs whose note this client could not write, as with a login that may only read. That is enough for a read, but not for a grant. */
+    private final Cache<Epoch, Known> unnoted = RecordCache.bounded(MAX_EPOCHS);
+
     private final Set<Epoch> logged = ConcurrentHashMap.newKeySet();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
     private final AtomicReference<Duration> longestTtl = new AtomicReference<>(LeaseSpec.DEFAULT_TTL);
 
     /** A server that takes over a second time without a restart has the same name, and is seen anew. */
-    private record Epoch(String name, long seenNanos) {}
+    private record Epoch(String name, long seenNanos) {
+        static Epoch of(Life life) {
+            return new Epoch(life.name(), life.seenNanos());
+        }
+    }
 
     /**
      * What this client knows of an epoch.
@@ -93,10 +102,7 @@ final class GracePeriod implements GracePeriods {
             if (life.id().isEmpty() || servers.contains(life.id())) {
                 continue;
             }
-            Optional<Known> known = learn(key, life, ttl, READ_TIMEOUT);
-            if (known.isEmpty()) {
-                known = learnPresent(key, ttl, READ_TIMEOUT);
-            }
+            Optional<Known> known = learnForRead(key, life, ttl);
             servers.add(store.life(key).id());
             Optional<Duration> age = known.flatMap(this::age);
             if (known.isEmpty()
@@ -122,6 +128,20 @@ final class GracePeriod implements GracePeriods {
                 .plusNanos(clock.nanoTime() - known.toldNanos()));
     }
 
+    private Optional<Known> learnForRead(String key, Life life, Duration ttl) throws InterruptedException {
+        Known withoutNote = unnoted.getIfPresent(Epoch.of(life));
+        if (withoutNote != null) {
+            return Optional.of(withoutNote);
+        }
+        try {
+            Optional<Known> known = learn(key, life, ttl, READ_TIMEOUT);
+            return known.isPresent() ? known : learnPresent(key, ttl, READ_TIMEOUT);
+        } catch (LeaseException e) {
+            return Optional.of(Optional.ofNullable(unnoted.getIfPresent(Epoch.of(store.life(key))))
+                    .orElseThrow(() -> e));
+        }
+    }
+
     /** As {@link #learn}, for the epoch that answers now. */
     private Optional<Known> learnPresent(String key, Duration ttl, Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(timeout, clock);
@@ -132,7 +152,7 @@ final class GracePeriod implements GracePeriods {
 
     /** Empty if the epoch is over. */
     private Optional<Known> learn(String key, Life life, Duration ttl, Duration timeout) throws InterruptedException {
-        Epoch epoch = new Epoch(life.name(), life.seenNanos());
+        Epoch epoch = Epoch.of(life);
         Known before = epochs.getIfPresent(epoch);
         if (before != null) {
             return Optional.of(before);
@@ -151,9 +171,16 @@ final class GracePeriod implements GracePeriods {
         if (told.isEmpty() || told.get().began() == EpochNote.NOTHING_LOST) {
             return told.map(origin -> new Known(origin, toldNanos, EpochNote.NOTHING_LOST));
         }
-        return new EpochNote(store, retries, life, deadline)
-                .lostUntil(told.get())
-                .map(until -> new Known(told.get(), toldNanos, until));
+        Origin origin = told.get();
+        EpochNote note = new EpochNote(store, retries, life, deadline);
+        try {
+            return note.lostUntil(origin).map(until -> new Known(origin, toldNanos, until));
+        } catch (Exception e) {
+            if (note.isDue()) {
+                unnoted.asMap().putIfAbsent(Epoch.of(life), new Known(origin, toldNanos, origin.began()));
+            }
+            throw e;
+        }
     }
 
     private void remember(Epoch epoch, Known known, Duration ttl) {

@@ -6,6 +6,7 @@ import static io.leasehold.recordstore.Bench.TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.internal.GracePeriods;
@@ -107,6 +108,32 @@ class GracePeriodTest {
         bench.store.afterNextRead = bench.store.elsewhere::clear;
         ((GracePeriods) bench.admin(bench.a)).requireNone(List.of("b"), TTL, () -> Duration.ZERO);
         assertThat(bench.store.elsewhere).isEmpty();
+    }
+
+    @Test
+    void aClientThatCannotWriteTheNoteStillReadsAfterTheGracePeriod() throws Exception {
+        begin("second", Loss.POSSIBLE);
+        GracePeriods reader = (GracePeriods) bench.admin(bench.a);
+        bench.store.nextWrites(TestStore.Fault.UNAVAILABLE);
+        assertThatThrownBy(() -> reader.requireNone(List.of(KEY), TTL, () -> Duration.ZERO))
+                .hasMessageContaining("grace period");
+
+        bench.clock.advance(TTL);
+        int writes = bench.store.writes;
+        reader.requireNone(List.of(KEY), TTL, () -> Duration.ZERO);
+        assertThat(bench.store.writes).isEqualTo(writes);
+
+        assertThatThrownBy(() -> bench.grant(bench.a, "h")).hasMessageContaining("grace period");
+        assertThat(bench.store.stored(LeaseAdmin.SESSIONS + "life-0")).isPresent();
+    }
+
+    @Test
+    void aNoteThatCannotBeReadProvesNothing() {
+        bench.store.origin = new Origin(Loss.UNKNOWN, NOW - 60_000_000, NOW);
+        bench.store.isSilent = key -> key.startsWith(LeaseAdmin.SESSIONS);
+        assertThatThrownBy(
+                        () -> ((GracePeriods) bench.admin(bench.a)).requireNone(List.of(KEY), TTL, () -> Duration.ZERO))
+                .isInstanceOf(LeaseUnavailableException.class);
     }
 
     @Test
