@@ -9,6 +9,7 @@ import io.leasehold.LeaseFencedException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.InGracePeriod;
 import io.leasehold.internal.move.MoveRecord;
 import io.leasehold.internal.move.MoveTerm;
 import io.leasehold.spi.Deadline;
@@ -82,7 +83,7 @@ record MoveParty(LeaseClient client) {
         Deadline deadline = new Deadline(TIMEOUT, client.clock());
         try {
             while (!deadline.isOver()) {
-                Optional<Lease> written = client.tryAcquire(spec(MoveRecord.KEY, term, move.attributes()));
+                Optional<Lease> written = tryUnlessInGracePeriod(spec(MoveRecord.KEY, term, move.attributes()));
                 if (written.isPresent()) {
                     written.get().release();
                     return;
@@ -93,6 +94,17 @@ record MoveParty(LeaseClient client) {
             throw new LeaseUnavailableException(CHANGED, e);
         }
         throw deadline.timedOut("writing the step of the move");
+    }
+
+    private Optional<Lease> tryUnlessInGracePeriod(LeaseSpec spec) throws InterruptedException {
+        try {
+            return client.tryAcquire(spec);
+        } catch (LeaseUnavailableException e) {
+            if (InGracePeriod.causeOf(e).isEmpty()) {
+                throw e;
+            }
+            return Optional.empty();
+        }
     }
 
     /** No store refuses it as a client that has skipped a step. */

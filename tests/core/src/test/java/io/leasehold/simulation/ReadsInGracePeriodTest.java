@@ -250,7 +250,6 @@ class ReadsInGracePeriodTest {
             Lease alone = holder.open(store).acquire(SPEC, WAIT);
             holder.machine.cut(2 * TTL);
             failOver(store);
-            moves.time.pass(0.4 * TTL); // the record of the move has a shorter ttl, and so can be written now
 
             assertThat(move.switchOver().phase()).isEqualTo(StoreMove.Phase.NEW_STORE);
             assertThat(alone.isHeld()).isFalse();
