@@ -20,9 +20,11 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
@@ -149,6 +151,30 @@ class OutageTest {
         assertThat(runs(late, "never-run", HOLD)).isTrue();
         clock.advance(Duration.ofSeconds(2));
         assertThat(runs(late, "mail", HOLD)).as("its next run").isTrue();
+    }
+
+    /** Each instance has one thread. While one of them runs the first job, the other runs those that are queued behind it. */
+    @Test
+    void norAreTheJobsThatWereDueDuringAStay() {
+        LeaseholdLockProvider winner = new LeaseholdLockProvider(one);
+        LeaseholdLockProvider loser = new LeaseholdLockProvider(two);
+        List<String> queued = List.of("a", "b", "c", "d");
+        AtomicReference<SimpleLock> report = new AtomicReference<>();
+        store.before(Verb.ACQUIRE, () -> {
+            store.before(Verb.ACQUIRE, () -> clock.advance(Duration.ofSeconds(2))); // both calls take that long
+            report.set(winner.lock(configuration("report", Duration.ZERO)).orElseThrow());
+            clock.advance(Duration.ofMillis(300));
+        });
+        assertThat(runs(loser, "report", Duration.ZERO)).isFalse();
+        for (String job : queued) {
+            SimpleLock lock = loser.lock(configuration(job, Duration.ZERO)).orElseThrow();
+            clock.advance(Duration.ofSeconds(2));
+            lock.unlock();
+        }
+        report.get().unlock();
+
+        assertThat(queued).noneMatch(job -> runs(winner, job, Duration.ZERO));
+        assertThat(queued).as("their next runs").allMatch(job -> runs(winner, job, Duration.ZERO));
     }
 
     @Test
