@@ -98,38 +98,37 @@ final class Acquirer {
                     attempt = attempt.confirming(clock.start());
                     result = send(attempt);
                 }
-                if (result instanceof AcquireResult.Granted granted) {
-                    return accept(attempt, granted);
-                } else if (result instanceof AcquireResult.Fenced fenced) {
-                    refused(attempt, Outcome.FENCED, "term " + fenced.attempted() + " behind " + fenced.current());
-                    terms.adopt(caller.spec, fenced, caller.requestTimeout());
-                } else if (result instanceof AcquireResult.Spent spent) {
-                    changed = spent.record();
-                    refused(attempt, Outcome.SPENT, "generation " + changed.generation());
-                    keys.see(changed);
-                    if (caller.meetsLivingHolder(changed) && !releaser.givenUp.hasLastGrant(changed, caller.holder)) {
-                        break;
+                switch (result) {
+                    case AcquireResult.Granted granted -> {
+                        return accept(attempt, granted);
                     }
-                } else if (result instanceof HeldByOther held) {
-                    LeaseRecord record = held.record();
-                    keys.see(record);
-                    changed = record;
-                    keepsPlace = attempt.placeIn(record).isPresent();
-                    if (attempt.termIsUnpublished(record)) {
-                        continue;
+                    case AcquireResult.Fenced fenced -> {
+                        refused(attempt, Outcome.FENCED, "term " + fenced.attempted() + " behind " + fenced.current());
+                        terms.adopt(caller.spec, fenced, caller.requestTimeout());
                     }
-                    if (attempt.request.reclaim() == Reclaim.OWN_HOLDER || !mayReclaim(attempt, record)) {
-                        if (!keepsPlace) {
-                            refused(
-                                    attempt,
-                                    Outcome.HELD_BY_OTHER,
-                                    String.valueOf(record.holder().orElse(null)));
+                    case AcquireResult.Spent spent -> {
+                        changed = spent.record();
+                        refused(attempt, Outcome.SPENT, "generation " + changed.generation());
+                        keys.see(changed);
+                        if (caller.meetsLivingHolder(changed)
+                                && !releaser.givenUp.hasLastGrant(changed, caller.holder)) {
+                            caller.refused(new HeldByOther(changed, Duration.ZERO));
+                            return null;
                         }
-                        caller.spec.onHeldByOther().accept(record);
-                        caller.refused(held);
-                        return null;
                     }
-                    toReclaim = record;
+                    case HeldByOther held -> {
+                        changed = held.record();
+                        keys.see(changed);
+                        keepsPlace = attempt.placeIn(changed).isPresent();
+                        if (attempt.termIsUnpublished(changed)) {
+                            continue;
+                        }
+                        if (attempt.request.reclaim() == Reclaim.OWN_HOLDER || !mayReclaim(attempt, changed)) {
+                            refuse(attempt, held, keepsPlace);
+                            return null;
+                        }
+                        toReclaim = changed;
+                    }
                 }
             } catch (LeaseUnavailableException e) {
                 keepsPlace = attempt.request.turn().isLater() && !attempt.isGivenUp; // surely nothing changed
@@ -154,7 +153,18 @@ final class Acquirer {
         return null;
     }
 
-    /** The application never gets a short claim: a lease that was waited for is as good as one that was free. */
+    private void refuse(Attempt attempt, HeldByOther held, boolean keepsPlace) {
+        if (!keepsPlace) {
+            refused(
+                    attempt,
+                    Outcome.HELD_BY_OTHER,
+                    String.valueOf(held.record().holder().orElse(null)));
+        }
+        attempt.caller.spec.onHeldByOther().accept(held.record());
+        attempt.caller.refused(held);
+    }
+
+    /** A claim lasts a quarter of the ttl, so the client confirms it before the application gets it. */
     private static boolean isUnconfirmed(AcquireResult.Granted granted) {
         return granted.lasts().compareTo(granted.guard().ttl()) < 0;
     }

@@ -142,10 +142,12 @@ final class Terms {
             known.accumulateAndGet(ofMove.lowest(), Math::max);
             return;
         }
-        if (result instanceof AcquireResult.Granted granted) {
-            admitted.accumulateAndGet(granted.guard().token().term(), Math::max);
-        } else if (result instanceof AcquireResult.HeldByOther held) {
-            admitted.accumulateAndGet(held.record().term(), Math::max);
+        switch (result) {
+            case AcquireResult.Granted granted ->
+                admitted.accumulateAndGet(granted.guard().token().term(), Math::max);
+            case AcquireResult.HeldByOther held ->
+                admitted.accumulateAndGet(held.record().term(), Math::max);
+            case AcquireResult.Fenced _, AcquireResult.Spent _ -> {}
         }
         long term = known.get();
         if (term == 1) {
@@ -166,9 +168,11 @@ final class Terms {
 
     private static boolean seemsLost(long term, LeaseAdmin admin, AcquireResult result) {
         Optional<Long> cached = admin instanceof CachedLowestTerm cache ? cache.cachedLowestTerm() : Optional.empty();
-        LeaseRecord record = result instanceof AcquireResult.Spent spent
-                ? spent.record()
-                : result instanceof AcquireResult.HeldByOther held ? held.record() : null;
+        LeaseRecord record = switch (result) {
+            case AcquireResult.Spent spent -> spent.record();
+            case AcquireResult.HeldByOther held -> held.record();
+            case AcquireResult.Granted _, AcquireResult.Fenced _ -> null;
+        };
         // a key without a record may just be forgotten, and its first grant brings the cache up to date
         return cached.orElse(term) < term
                 || (record != null && record.term() < term && (record.generation() > 0 || cached.isEmpty()));

@@ -188,28 +188,28 @@ public final class ClientClock implements LeaseClock {
     /** Converts the times of an event to the common clock, so that the histories of clients can be compared. */
     LeaseEvent toCommon(LeaseEvent event) {
         long at = toCommon(event.nanoTime());
-        if (event instanceof LeaseEvent.AttemptSent sent) {
-            return new LeaseEvent.AttemptSent(sent.key(), sent.leaseId(), sent.term(), at, sent.isShortLived());
-        } else if (event instanceof LeaseEvent.Granted granted) {
-            long until = toCommon(granted.validUntil());
-            return new LeaseEvent.Granted(granted.fence(), granted.holder(), until, granted.waited(), at);
-        } else if (event instanceof LeaseEvent.Refused refused) {
-            return new LeaseEvent.Refused(refused.key(), refused.leaseId(), refused.outcome(), refused.detail(), at);
-        } else if (event instanceof LeaseEvent.Extended extended) {
-            long until = toCommon(extended.validUntil());
-            return new LeaseEvent.Extended(extended.fence(), until, took(extended, extended.took()), at);
-        } else if (event instanceof LeaseEvent.BeatMissed missed) {
-            return new LeaseEvent.BeatMissed(missed.fence(), missed.remaining(), missed.took(), missed.cause(), at);
-        } else if (event instanceof LeaseEvent.Lost lost) {
-            return new LeaseEvent.Lost(lost.fence(), lost.reason(), lost.held(), at, lost.explanation());
-        } else if (event instanceof LeaseEvent.Released released) {
-            return new LeaseEvent.Released(released.fence(), released.held(), at);
-        } else if (event instanceof LeaseEvent.ReleaseAnswered answered) {
-            return new LeaseEvent.ReleaseAnswered(
-                    answered.key(), answered.leaseId(), answered.outcome(), took(answered, answered.took()), at);
-        }
-        LeaseEvent.CapabilityWithdrawn withdrawn = (LeaseEvent.CapabilityWithdrawn) event;
-        return new LeaseEvent.CapabilityWithdrawn(withdrawn.capability(), withdrawn.reason(), withdrawn.at(), at);
+        return switch (event) {
+            case LeaseEvent.AttemptSent sent ->
+                new LeaseEvent.AttemptSent(sent.key(), sent.leaseId(), sent.term(), at, sent.isShortLived());
+            case LeaseEvent.Granted granted ->
+                new LeaseEvent.Granted(
+                        granted.fence(), granted.holder(), toCommon(granted.validUntil()), granted.waited(), at);
+            case LeaseEvent.Refused refused ->
+                new LeaseEvent.Refused(refused.key(), refused.leaseId(), refused.outcome(), refused.detail(), at);
+            case LeaseEvent.Extended extended ->
+                new LeaseEvent.Extended(
+                        extended.fence(), toCommon(extended.validUntil()), took(extended, extended.took()), at);
+            case LeaseEvent.BeatMissed missed ->
+                new LeaseEvent.BeatMissed(missed.fence(), missed.remaining(), missed.took(), missed.cause(), at);
+            case LeaseEvent.Lost lost ->
+                new LeaseEvent.Lost(lost.fence(), lost.reason(), lost.held(), at, lost.explanation());
+            case LeaseEvent.Released released -> new LeaseEvent.Released(released.fence(), released.held(), at);
+            case LeaseEvent.ReleaseAnswered answered ->
+                new LeaseEvent.ReleaseAnswered(
+                        answered.key(), answered.leaseId(), answered.outcome(), took(answered, answered.took()), at);
+            case LeaseEvent.CapabilityWithdrawn withdrawn ->
+                new LeaseEvent.CapabilityWithdrawn(withdrawn.capability(), withdrawn.reason(), withdrawn.at(), at);
+        };
     }
 
     /** The same time span on the common clock; the event is at its end. */

@@ -92,37 +92,47 @@ final class MovingLeases {
 
     /** Takes an event of the new store's client. Attempts have the lease ids that their leases get. Does not block. */
     void onNew(LeaseEvent event) {
-        if (event instanceof LeaseEvent.Extended extended) {
-            Entry entry = byPart.get(extended.fence().leaseId());
-            MovingLease lease = entry == null ? null : entry.lease().get();
-            if (lease != null) {
-                long now = next.clock().nanoTime();
-                Duration remaining = lease.leastOfParts();
-                emit(new LeaseEvent.Extended(lease.fence(), now + remaining.toNanos(), extended.took(), now));
-            }
-        } else if (event instanceof LeaseEvent.AttemptSent
-                || event instanceof LeaseEvent.Refused
-                || event instanceof LeaseEvent.ReleaseAnswered) {
-            emit(event);
-        } else {
-            onEither(event);
+        switch (event) {
+            case LeaseEvent.Extended extended -> partExtended(extended);
+            case LeaseEvent.AttemptSent _, LeaseEvent.Refused _, LeaseEvent.ReleaseAnswered _ -> emit(event);
+            case LeaseEvent.Granted _,
+                    LeaseEvent.BeatMissed _,
+                    LeaseEvent.Lost _,
+                    LeaseEvent.Released _,
+                    LeaseEvent.CapabilityWithdrawn _ -> onEither(event);
         }
     }
 
     /** Takes an event of either client. Does not block. */
     void onEither(LeaseEvent event) {
-        if (event instanceof LeaseEvent.CapabilityWithdrawn) {
-            emit(event);
-        } else if (event instanceof LeaseEvent.BeatMissed missed) {
-            Entry entry = byPart.get(missed.fence().leaseId());
-            if (entry != null) {
-                emit(new LeaseEvent.BeatMissed(
-                        entry.fence(), missed.remaining(), missed.took(), missed.cause(), missed.nanoTime()));
-            }
-        } else if (event instanceof LeaseEvent.Lost lost) {
-            partEnded(lost.fence(), lost.reason(), lost.held());
-        } else if (event instanceof LeaseEvent.Released released) {
-            partEnded(released.fence(), LossReason.RESIGNED, released.held());
+        switch (event) {
+            case LeaseEvent.CapabilityWithdrawn _ -> emit(event);
+            case LeaseEvent.BeatMissed missed -> partMissedBeat(missed);
+            case LeaseEvent.Lost lost -> partEnded(lost.fence(), lost.reason(), lost.held());
+            case LeaseEvent.Released released -> partEnded(released.fence(), LossReason.RESIGNED, released.held());
+            case LeaseEvent.AttemptSent _,
+                    LeaseEvent.Granted _,
+                    LeaseEvent.Refused _,
+                    LeaseEvent.Extended _,
+                    LeaseEvent.ReleaseAnswered _ -> {}
+        }
+    }
+
+    private void partExtended(LeaseEvent.Extended extended) {
+        Entry entry = byPart.get(extended.fence().leaseId());
+        MovingLease lease = entry == null ? null : entry.lease().get();
+        if (lease != null) {
+            long now = next.clock().nanoTime();
+            Duration remaining = lease.leastOfParts();
+            emit(new LeaseEvent.Extended(lease.fence(), now + remaining.toNanos(), extended.took(), now));
+        }
+    }
+
+    private void partMissedBeat(LeaseEvent.BeatMissed missed) {
+        Entry entry = byPart.get(missed.fence().leaseId());
+        if (entry != null) {
+            emit(new LeaseEvent.BeatMissed(
+                    entry.fence(), missed.remaining(), missed.took(), missed.cause(), missed.nanoTime()));
         }
     }
 

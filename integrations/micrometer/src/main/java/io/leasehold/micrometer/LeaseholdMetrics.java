@@ -183,37 +183,45 @@ public final class LeaseholdMetrics implements MeterBinder {
 
         @Override
         public void onEvent(LeaseEvent event) {
-            if (event instanceof LeaseEvent.AttemptSent sent) {
-                attempts.put(sent.leaseId(), sent.nanoTime());
-                if (sent.isShortLived()) {
-                    KeyTags.markShortLived(sent.key(), group);
+            switch (event) {
+                case LeaseEvent.AttemptSent sent -> {
+                    attempts.put(sent.leaseId(), sent.nanoTime());
+                    if (sent.isShortLived()) {
+                        KeyTags.markShortLived(sent.key(), group);
+                    }
                 }
-            } else if (event instanceof LeaseEvent.Refused refused) {
-                Long sent = attempts.remove(refused.leaseId());
-                acquire(
-                        refused.key(),
-                        refused.outcome(),
-                        Duration.ofNanos(sent == null ? 0 : refused.nanoTime() - sent));
-            } else if (event instanceof LeaseEvent.Granted granted) {
-                attempts.remove(granted.fence().leaseId());
-                acquire(granted.fence().key(), "granted", granted.waited());
-                if (!isInternal(granted.fence())) {
-                    begin(granted);
+                case LeaseEvent.Refused refused -> {
+                    Long sent = attempts.remove(refused.leaseId());
+                    acquire(
+                            refused.key(),
+                            refused.outcome(),
+                            Duration.ofNanos(sent == null ? 0 : refused.nanoTime() - sent));
                 }
-            } else if (event instanceof LeaseEvent.Extended extended) {
-                heartbeat("confirmed", extended.took());
-                extended(extended);
-            } else if (event instanceof LeaseEvent.BeatMissed missed
-                    && missed.cause().orElse(null) instanceof HeldTooLongException) {
-                heldTooLong.add(missed.fence().leaseId());
-            } else if (event instanceof LeaseEvent.BeatMissed missed) {
-                heartbeat("missed", missed.took());
-            } else if (event instanceof LeaseEvent.ReleaseAnswered answered) {
-                attempts.remove(answered.leaseId()); // of a caller that was interrupted
-            } else if (event instanceof LeaseEvent.Lost lost) {
-                end(lost.fence(), heldTooLong.remove(lost.fence().leaseId()) ? "too_long" : lost.reason(), lost.held());
-            } else if (event instanceof LeaseEvent.Released released && !isInternal(released.fence())) {
-                end(released.fence(), "released", released.held());
+                case LeaseEvent.Granted granted -> {
+                    attempts.remove(granted.fence().leaseId());
+                    acquire(granted.fence().key(), "granted", granted.waited());
+                    if (!isInternal(granted.fence())) {
+                        begin(granted);
+                    }
+                }
+                case LeaseEvent.Extended extended -> {
+                    heartbeat("confirmed", extended.took());
+                    extended(extended);
+                }
+                case LeaseEvent.BeatMissed missed
+                when missed.cause().orElse(null) instanceof HeldTooLongException ->
+                    heldTooLong.add(missed.fence().leaseId());
+                case LeaseEvent.BeatMissed missed -> heartbeat("missed", missed.took());
+                // of a caller that was interrupted
+                case LeaseEvent.ReleaseAnswered answered -> attempts.remove(answered.leaseId());
+                case LeaseEvent.Lost lost ->
+                    end(
+                            lost.fence(),
+                            heldTooLong.remove(lost.fence().leaseId()) ? "too_long" : lost.reason(),
+                            lost.held());
+                case LeaseEvent.Released released
+                when !isInternal(released.fence()) -> end(released.fence(), "released", released.held());
+                case LeaseEvent.Released _, LeaseEvent.CapabilityWithdrawn _ -> {}
             }
         }
 
