@@ -4,6 +4,8 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 
@@ -18,6 +20,14 @@ public final class Causes {
     /** {@return the error, then its cause, and so on} */
     public static Stream<Throwable> of(Throwable error) {
         return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(DEEPEST);
+    }
+
+    /** {@return the error without the {@link CompletionException}s and {@link ExecutionException}s that futures have wrapped around it} */
+    public static Throwable unwrapped(Throwable error) {
+        return of(error)
+                .filter(cause -> !(cause instanceof CompletionException || cause instanceof ExecutionException))
+                .findFirst()
+                .orElse(error);
     }
 
     /** {@return whether the error or one of its causes has that type} */

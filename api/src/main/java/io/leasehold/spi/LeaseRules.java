@@ -1,5 +1,6 @@
 package io.leasehold.spi;
 
+import io.leasehold.Durations;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
@@ -382,8 +383,7 @@ public final class LeaseRules {
      */
     public static Duration claimOf(Duration ttl) {
         Duration quarter = ttl.dividedBy(4);
-        Duration atLeast = quarter.compareTo(SHORTEST_CLAIM) < 0 ? SHORTEST_CLAIM : quarter;
-        return atLeast.compareTo(ttl) < 0 ? atLeast : ttl;
+        return Durations.min(ttl, Durations.max(SHORTEST_CLAIM, quarter));
     }
 
     /**

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -70,10 +69,7 @@ final class LockServiceCalls {
         if (thrown instanceof LeaseException || thrown instanceof IllegalArgumentException) {
             return (RuntimeException) thrown;
         }
-        Throwable shown = Causes.of(thrown)
-                .filter(cause -> !(cause instanceof ExecutionException || cause instanceof CompletionException))
-                .findFirst()
-                .orElse(thrown);
+        Throwable shown = Causes.unwrapped(thrown);
         return new LeaseOutcomeUnknownException(what + " failed: " + Secrets.maskMessage(shown.toString()), thrown);
     }
 

@@ -4,8 +4,8 @@ import io.grpc.CallCredentials;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.leasehold.spi.Causes;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -50,10 +50,7 @@ final class Token {
                                     "the URI has a password, but etcd's authentication is off; the client logs in when it is turned on");
                             next.complete(NONE);
                         } else {
-                            next.completeExceptionally(
-                                    failure instanceof CompletionException && failure.getCause() != null
-                                            ? failure.getCause()
-                                            : failure);
+                            next.completeExceptionally(Causes.unwrapped(failure));
                         }
                     });
         });

@@ -4,6 +4,7 @@ import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.Causes;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LinkageErrors;
 import io.lettuce.core.RedisCommandExecutionException;
@@ -12,8 +13,6 @@ import io.lettuce.core.RedisException;
 import io.netty.channel.ConnectTimeoutException;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -68,9 +67,7 @@ final class Failure extends Exception {
 
     Failure(Throwable error) {
         super(error);
-        Throwable cause = error.getCause();
-        boolean isWrapped = error instanceof ExecutionException || error instanceof CompletionException;
-        this.reason = isWrapped && cause != null ? cause : error;
+        this.reason = Causes.unwrapped(error);
     }
 
     /** Blocks until the driver answers, or throws why it did not. */

@@ -3,12 +3,12 @@ package io.leasehold.zookeeper;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseOutcomeUnknownException;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.spi.Causes;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -195,15 +195,8 @@ final class Requests {
         return new CompletionException(failure(Code.BADVERSION.intValue(), path));
     }
 
-    /** What ZooKeeper answered, without what futures have wrapped around it. */
-    private static Throwable answer(Throwable failure) {
-        boolean isWrapper = failure instanceof CompletionException || failure instanceof ExecutionException;
-        Throwable cause = failure.getCause();
-        return isWrapper && cause != null ? answer(cause) : failure;
-    }
-
     private static boolean isOneOf(Set<Code> codes, Throwable failure) {
-        return answer(failure) instanceof KeeperException answer && codes.contains(answer.code());
+        return Causes.unwrapped(failure) instanceof KeeperException answer && codes.contains(answer.code());
     }
 
     static boolean is(Code code, Throwable failure) {
@@ -212,7 +205,7 @@ final class Requests {
 
     /** Whether a transaction was refused because of its operation on that path. */
     static boolean isAbout(String path, Throwable failure) {
-        return answer(failure) instanceof KeeperException answer && path.equals(answer.getPath());
+        return Causes.unwrapped(failure) instanceof KeeperException answer && path.equals(answer.getPath());
     }
 
     /** Whether a conditional write was answered, and refused. */
@@ -231,7 +224,7 @@ final class Requests {
     }
 
     static LeaseException ofWrite(String what, Throwable failure) {
-        Throwable answer = answer(failure);
+        Throwable answer = Causes.unwrapped(failure);
         return answer instanceof LeaseException || isOneOf(NOTHING_HAPPENED, answer)
                 ? ofRead(what, answer)
                 : new LeaseOutcomeUnknownException(what + " failed: " + reason(answer), answer);
@@ -239,7 +232,7 @@ final class Requests {
 
     /** For a read, or whatever else changes no record. */
     static LeaseException ofRead(String what, Throwable failure) {
-        Throwable answer = answer(failure);
+        Throwable answer = Causes.unwrapped(failure);
         return answer instanceof LeaseException named
                 ? named
                 : new LeaseUnavailableException(what + " failed: " + reason(answer), answer);

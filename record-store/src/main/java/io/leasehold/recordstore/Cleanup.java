@@ -1,5 +1,6 @@
 package io.leasehold.recordstore;
 
+import io.leasehold.Durations;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
@@ -18,7 +19,6 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -94,11 +94,11 @@ final class Cleanup {
     }
 
     private Duration step() {
-        return Collections.min(List.of(deadline.required("the cleanup"), LONGEST_STEP));
+        return Durations.min(deadline.required("the cleanup"), LONGEST_STEP);
     }
 
     private void retryAfter(Duration least) {
-        retryAfter = Collections.max(List.of(retryAfter, least));
+        retryAfter = Durations.max(retryAfter, least);
     }
 
     private void forget(List<String> page, boolean deletesSessions) throws InterruptedException {
@@ -191,7 +191,7 @@ final class Cleanup {
 
     private boolean delete(Stored stored, LeaseId lease, Deadline alone) throws InterruptedException {
         String key = stored.record().key();
-        Duration left = Collections.min(List.of(step(), alone.left()));
+        Duration left = Durations.min(step(), alone.left());
         if (left.isZero()) {
             retryAfter(SOON); // another client may have begun; this one goes on with the next page
             return false;

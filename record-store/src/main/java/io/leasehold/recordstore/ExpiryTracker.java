@@ -59,7 +59,7 @@ final class ExpiryTracker {
         if (left.isNegative() || left.isZero() || isProvablyGone) {
             return Duration.ZERO;
         }
-        return left.compareTo(LEAST) < 0 ? LEAST : left;
+        return Durations.max(LEAST, left);
     }
 
     /** A server that has taken over or recovered may have lost the heartbeat that made a whole lease of a claim. */
@@ -77,7 +77,7 @@ final class ExpiryTracker {
             return session.isOver() ? record.ttl().plus(ofSession) : ofSession;
         }
         Duration ofRecord = unchangedFor(record.key(), sign, Duration.ZERO);
-        return session.beat() == 0 && ofSession.compareTo(ofRecord) < 0 ? ofSession : ofRecord;
+        return session.beat() == 0 ? Durations.min(ofSession, ofRecord) : ofRecord;
     }
 
     private Duration silentFor(Session session, Duration age) {

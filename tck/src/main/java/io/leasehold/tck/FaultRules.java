@@ -47,7 +47,7 @@ interface FaultRules {
         long start = kit.nanoTime();
         for (Duration left = duration; left.compareTo(Duration.ZERO) > 0; left = duration.minus(kit.since(start))) {
             Duration step = duration.dividedBy(50);
-            kit.pass(left.compareTo(step) < 0 ? left : step);
+            kit.pass(Durations.min(left, step));
             assertFalse(
                     lease.isHeld() && wait.isDone() && wait.join().isHeld(),
                     "two clients believe at the same time that they hold '%s'".formatted(lease.key()));

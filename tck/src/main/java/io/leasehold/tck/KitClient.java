@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.leasehold.Capability;
+import io.leasehold.Durations;
 import io.leasehold.HolderId;
 import io.leasehold.Lease;
 import io.leasehold.LeaseAdmin;
@@ -249,7 +250,7 @@ final class KitClient implements AutoCloseable {
         Duration left = kit.takeoverLimit();
         AcquireResult result = tryAcquire(key);
         while (result instanceof AcquireResult.HeldByOther held && !left.isZero()) {
-            Duration pause = held.retryAfter().compareTo(left) < 0 ? held.retryAfter() : left;
+            Duration pause = Durations.min(held.retryAfter(), left);
             kit.pass(pause);
             left = left.minus(pause);
             result = tryAcquire(key);

@@ -61,7 +61,7 @@ public final class TckRun {
             this.traits = probe.keeper.traits();
         }
         Duration above = traits.smallestTtl().multipliedBy(TIMES_SMALLEST);
-        this.ttl = above.compareTo(LEAST_TTL) < 0 ? LEAST_TTL : above;
+        this.ttl = Durations.max(LEAST_TTL, above);
     }
 
     /**

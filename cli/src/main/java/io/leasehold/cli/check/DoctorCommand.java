@@ -21,7 +21,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -191,9 +190,9 @@ public final class DoctorCommand extends ProviderCommand {
 
     private Measurement measure(LeaseClient client, Optional<LeaseAdmin> admin, List<String> advice)
             throws InterruptedException {
-        Duration period = Collections.max(List.of(length.dividedBy(100), Duration.ofMillis(50)));
-        Duration leaseTtl =
-                Collections.max(List.of(client.traits().smallestTtl(), LeaseSpec.DEFAULT_TTL, period.multipliedBy(2)));
+        Duration period = Durations.max(length.dividedBy(100), Duration.ofMillis(50));
+        Duration leaseTtl = Durations.max(
+                client.traits().smallestTtl(), Durations.max(LeaseSpec.DEFAULT_TTL, period.multipliedBy(2)));
         LeaseSpec spec =
                 LeaseSpec.of("leasehold-doctor/" + hostName()).ttl(leaseTtl).heartbeatPeriod(period);
         List<Duration> reads = new ArrayList<>();
@@ -397,7 +396,7 @@ public final class DoctorCommand extends ProviderCommand {
         Duration proposedTtl() {
             Duration usual = measured.heartbeats().quantile(0.99).multipliedBy(USUAL_ANSWERS_PER_TTL);
             Duration slowest = measured.heartbeats().quantile(1).multipliedBy(RESERVE);
-            Duration shortest = Collections.max(List.of(measured.traits().smallestTtl(), usual, slowest));
+            Duration shortest = Durations.max(measured.traits().smallestTtl(), Durations.max(usual, slowest));
             return TTL_STEP.multipliedBy(shortest.plus(TTL_STEP).minusNanos(1).dividedBy(TTL_STEP));
         }
 
@@ -436,7 +435,7 @@ public final class DoctorCommand extends ProviderCommand {
 
         /** The result for people. */
         Map<String, Object> lines() {
-            Duration planned = Collections.max(List.of(ttl, proposedTtl()));
+            Duration planned = Durations.max(ttl, proposedTtl());
             Map<String, Object> lines = new LinkedHashMap<>();
             lines.put("acquire", measured.acquire().toMillis() + " ms");
             lines.put("heartbeats", measured.heartbeats().text());

@@ -5,7 +5,6 @@ import io.leasehold.Lease;
 import io.leasehold.spring.internal.scope.LeaseScope;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,15 +87,5 @@ public final class CurrentLease {
                 leave.run();
             }
         };
-    }
-
-    /**
-     * Passes the leases of whoever submits a task on to that task.
-     *
-     * @param executor one that is no Spring bean
-     * @return to be used in its place
-     */
-    public static Executor propagating(Executor executor) {
-        return task -> executor.execute(propagate(task));
     }
 }

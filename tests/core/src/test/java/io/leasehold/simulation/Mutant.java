@@ -71,7 +71,7 @@ enum Mutant {
     SESSION_DROPS_LIVING_LEASES("recordstore/OwnSession.java", "(BitSet) keeps.clone()", "new BitSet()"),
     SESSION_NAMED_BEFORE_IT_EXISTS("recordstore/Protocol.java", "&& slot.get().session().create(timeout)", ""),
     MISSING_SESSION_COUNTS_AS_DEAD(
-            "recordstore/ExpiryTracker.java", "session.beat() == 0 && ofSession", "false && ofSession"),
+            "recordstore/ExpiryTracker.java", "session.beat() == 0 ? Durations", "false ? Durations"),
 
     // see IdleGrantTest
     KNOWN_RECORD_WAS_NEVER_GRANTED("recordstore/FirstAttempt.java", "return free.generation() > 0 &&", "return"),

@@ -3,12 +3,12 @@ package io.leasehold.recipe.internal.permits;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.internal.AsyncAcquire;
+import io.leasehold.spi.Causes;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the steps of an acquire on the threads of the client, and holds none between them. If its future ends earlier, a late lease is released. */
@@ -70,7 +70,7 @@ public final class BackgroundAcquire {
 
     /** May run on the thread that has cancelled the future, which must not block. */
     private @Nullable Void fail(Throwable error) {
-        Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+        Throwable cause = Causes.unwrapped(error);
         CompletableFuture<Void> unused = client.schedule(call::end, Duration.ZERO)
                 .whenComplete((done, closed) -> result.completeExceptionally(cause));
         return null;

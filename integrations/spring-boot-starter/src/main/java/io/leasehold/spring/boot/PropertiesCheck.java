@@ -2,6 +2,7 @@ package io.leasehold.spring.boot;
 
 import io.leasehold.spring.FencedTransactions;
 import io.leasehold.spring.LeaseSetupException;
+import io.leasehold.spring.internal.base.BareTtl;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.slf4j.LoggerFactory;
@@ -45,11 +46,9 @@ record PropertiesCheck(LeaseholdProperties properties, Environment environment, 
     }
 
     private static void requireUnit(String ttl, String value) {
-        if (value.strip().matches("[1-9]\\d{0,2}")) {
-            throw new LeaseSetupException(
-                    ttl + " is " + value + " ms, because a bare number means milliseconds",
-                    "Write the unit, as in 30s.");
-        }
+        BareTtl.mistakeIn(value).ifPresent(mistake -> {
+            throw new LeaseSetupException(ttl + mistake, "Write the unit, as in 30s.");
+        });
     }
 
     private void requireFencing() {

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.method;
 
 import io.leasehold.Durations;
+import io.leasehold.spring.internal.base.BareTtl;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -45,10 +46,9 @@ public record AnnotationValues(ConfigurableBeanFactory beans) {
     /** Refuses a small number without a unit, whose author has probably meant seconds. */
     Optional<Duration> ttl(String text) {
         String value = text(text).strip();
-        if (value.matches("[1-9]\\d{0,2}")) {
-            throw new IllegalArgumentException(
-                    "ttl is " + value + " ms, because a bare number means milliseconds. Write the unit");
-        }
+        BareTtl.mistakeIn(value).ifPresent(mistake -> {
+            throw new IllegalArgumentException("ttl" + mistake + ". Write the unit");
+        });
         return duration("ttl", value);
     }
 

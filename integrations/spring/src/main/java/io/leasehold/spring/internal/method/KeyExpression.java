@@ -98,6 +98,12 @@ public final class KeyExpression {
         return parts.stream().allMatch(LiteralExpression.class::isInstance);
     }
 
+    /** Whether the text of a key may give that key, as far as its constant beginning tells. */
+    public static boolean mayGive(String template, String key) {
+        int expression = template.indexOf("#{");
+        return expression < 0 ? template.equals(key) : key.startsWith(template.substring(0, expression));
+    }
+
     public String text() {
         return text;
     }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.startup;
 
 import io.leasehold.spring.LeaseSetupException;
+import io.leasehold.spring.internal.method.KeyExpression;
 import io.leasehold.spring.internal.method.LeasedMethod;
 import java.util.HashSet;
 import java.util.List;
@@ -67,13 +68,8 @@ public final class SelfCalls {
 
     private static boolean mayShareKey(@Nullable LeasedMethod caller, LeasedMethod callee) {
         return caller != null
-                && (mayGive(caller.key().text(), callee.key().text())
-                        || mayGive(callee.key().text(), caller.key().text()));
-    }
-
-    /** Looks only at the constant text before the first expression. */
-    private static boolean mayGive(String template, String key) {
-        int expression = template.indexOf("#{");
-        return expression < 0 ? template.equals(key) : key.startsWith(template.substring(0, expression));
+                && (KeyExpression.mayGive(caller.key().text(), callee.key().text())
+                        || KeyExpression.mayGive(
+                                callee.key().text(), caller.key().text()));
     }
 }
