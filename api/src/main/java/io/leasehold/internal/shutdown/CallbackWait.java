@@ -114,10 +114,11 @@ public final class CallbackWait {
                     || waiter.getThreadState() == Thread.State.TIMED_WAITING) {
                 return Optional.empty();
             }
-            ThreadInfo owner = threads.getThreadInfo(waiter.getLockOwnerId(), FRAMES_OF_EXIT);
-            return owner == null
-                    ? Optional.empty()
-                    : Optional.of(new Owner(owner.getThreadId(), owner.getStackTrace()));
+            // The owner of a virtual thread's monitor is its carrier, which counts as waiting for that thread. A virtual
+            // thread has no ThreadInfo.
+            long id = waiter.getLockOwnerId();
+            ThreadInfo owner = threads.getThreadInfo(id, FRAMES_OF_EXIT);
+            return Optional.of(new Owner(id, owner == null ? new StackTraceElement[0] : owner.getStackTrace()));
         } catch (LinkageError | RuntimeException e) { // a runtime without java.management, or a native image
             return Optional.empty();
         }
