@@ -2,7 +2,6 @@
 module io.leasehold.kubernetes {
     requires transitive io.leasehold.recordstore;
     requires transitive java.net.http;
-    requires com.fasterxml.jackson.databind;
     requires org.slf4j;
 
     exports io.leasehold.kubernetes;

@@ -1,14 +1,13 @@
 package io.leasehold.history;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
-import com.fasterxml.jackson.annotation.JsonValue;
 import io.leasehold.history.LeaseHistory.Event;
 import io.leasehold.internal.Internal;
+import io.leasehold.recordstore.json.Json;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What the checks found. {@code leasehold check --json} prints it as Jackson maps it.
+ * What the checks found.
  *
  * @param summary the figures
  * @param violations of the checks that are asserted, in the order of the checks
@@ -16,7 +15,6 @@ import java.util.stream.Collectors;
  * @param notChecked what could not be checked, and why
  * @hidden
  */
-@JsonPropertyOrder("clean")
 @Internal
 public record CheckReport(
         HistorySummary summary, List<Violation> violations, List<Violation> counted, List<String> notChecked) {
@@ -38,7 +36,6 @@ public record CheckReport(
 
         /** The check, the message and where to find the events. */
         @Override
-        @JsonValue
         public String toString() {
             String where = events.stream()
                     .map(event -> event.source() + "#" + event.sequence())
@@ -59,6 +56,16 @@ public record CheckReport(
         append(text, "counted: ", counted);
         append(text, "", violations);
         return text.append(verdict()).toString();
+    }
+
+    /** {@return the fields that {@code leasehold check --json} prints} */
+    public Json toJson() {
+        return Json.object()
+                .put("clean", isClean())
+                .put("summary", summary.toJson())
+                .put("violations", violations.stream().map(Violation::toString).toList())
+                .put("counted", counted.stream().map(Violation::toString).toList())
+                .put("notChecked", notChecked);
     }
 
     private String verdict() {

@@ -1,11 +1,9 @@
 package io.leasehold.history;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.leasehold.history.LeaseHistory.Event;
 import io.leasehold.history.LeaseHistory.RecordedLease;
 import io.leasehold.internal.Internal;
+import io.leasehold.recordstore.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The figures of a history.
@@ -39,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  * @param faults faults that took place, by sort
  * @hidden
  */
-@JsonIgnoreProperties("smallestGap")
 @Internal
 public record HistorySummary(
         int events,
@@ -168,11 +164,24 @@ public record HistorySummary(
         return unknown.isEmpty() ? 0 : (int) Math.ceil(100.0 * count / unknown.size());
     }
 
-    /** {@return the smallest gap for JSON, in nanoseconds, or null} */
-    @JsonProperty
-    @JsonInclude(JsonInclude.Include.NON_NULL)
-    public @Nullable Long smallestGapNanos() {
-        return smallestGap.map(Duration::toNanos).orElse(null);
+    Json toJson() {
+        Json json = Json.object()
+                .put("events", events)
+                .put("sources", sources)
+                .put("cutOff", cutOff)
+                .put("keys", keys)
+                .put("attempts", attempts)
+                .put("contended", contended)
+                .put("grants", grants)
+                .put("takeovers", takeovers)
+                .put("beats", beats)
+                .put("passed", passed)
+                .put("staleRefused", staleRefused)
+                .put("unknownPercent", unknownPercent)
+                .put("overlaps", overlaps)
+                .put("faults", faults);
+        smallestGap.ifPresent(gap -> json.put("smallestGapNanos", gap.toNanos()));
+        return json;
     }
 
     /** {@return the figures in one line} */

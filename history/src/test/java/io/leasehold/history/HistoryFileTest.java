@@ -80,6 +80,13 @@ class HistoryFileTest {
     }
 
     @Test
+    void everyEntryIsWrittenAsTheFormatHasAlwaysHadIt() throws IOException {
+        Stream<String> header = Stream.of(new Header("a", "boot", -1, 2).line().strip());
+        assertThat(Stream.concat(header, EACH.stream().map(entry -> line(1, entry))))
+                .isEqualTo(Files.readAllLines(Path.of("src/test/resources/each-entry.jsonl")));
+    }
+
+    @Test
     void aGeneratedRunIsTheSameFromItsFile() throws IOException {
         Path file = directory.resolve("a.jsonl");
         List<Event> events = GeneratedRun.events(5, 200);

@@ -1,10 +1,7 @@
 package io.leasehold.kubernetes;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.TextNode;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.json.Json;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.http.HttpResponse;
@@ -14,17 +11,15 @@ import java.util.Locale;
 /**
  * Tells what an answer of the API server means.
  *
- * @param json a text node if the body is no JSON
+ * @param json a string if the body is no JSON
  * @param retryAfter how long the server wants a throttled client to wait
  */
-record Answer(int status, JsonNode json, Duration retryAfter) {
-
-    static final JsonMapper JSON = new JsonMapper();
+record Answer(int status, Json json, Duration retryAfter) {
 
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int QUOTED_CHARACTERS = 200;
 
-    static Answer of(HttpResponse<?> response, String body) {
+    static Answer of(HttpResponse.ResponseInfo response, String body) {
         long seconds = response.headers()
                 .firstValue("Retry-After")
                 .filter(text -> text.matches("[0-9]{1,6}"))
@@ -33,11 +28,11 @@ record Answer(int status, JsonNode json, Duration retryAfter) {
         return new Answer(response.statusCode(), parse(body), Duration.ofSeconds(Math.max(1, seconds)));
     }
 
-    private static JsonNode parse(String body) {
+    private static Json parse(String body) {
         try {
-            return JSON.readTree(body);
-        } catch (JsonProcessingException e) {
-            return TextNode.valueOf(body.strip());
+            return Json.parse(body);
+        } catch (IOException e) {
+            return new Json(body.strip());
         }
     }
 
@@ -57,7 +52,10 @@ record Answer(int status, JsonNode json, Duration retryAfter) {
     /** Whether the Lease is missing, exists already or has another version. The same codes can also mean a missing namespace, or a busy quota. */
     boolean isRefusalOfLease() {
         return (status == HttpURLConnection.HTTP_NOT_FOUND || status == HttpURLConnection.HTTP_CONFLICT)
-                && json.at("/details/kind").asText().toLowerCase(Locale.ROOT).matches("leases?");
+                && json.path("details", "kind")
+                        .asText()
+                        .toLowerCase(Locale.ROOT)
+                        .matches("leases?");
     }
 
     /**
@@ -67,7 +65,7 @@ record Answer(int status, JsonNode json, Duration retryAfter) {
      * @throws LeaseUnavailableException if the server has refused the request, and so changed nothing
      * @throws IOException if the request may have been applied
      */
-    JsonNode require(String what) throws IOException {
+    Json require(String what) throws IOException {
         if (status / 100 == 2 && json.has("kind")) {
             return json;
         }

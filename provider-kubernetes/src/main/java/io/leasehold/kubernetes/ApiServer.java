@@ -1,8 +1,8 @@
 package io.leasehold.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.Durations;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.recordstore.spi.ClientDriver;
 import io.leasehold.recordstore.spi.RequestRunner;
 import io.leasehold.spi.Deadline;
@@ -13,12 +13,13 @@ import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -62,12 +63,12 @@ final class ApiServer implements AutoCloseable {
      *
      * @param path with its query, encoded
      */
-    record Request(String method, String path, Optional<JsonNode> body) {
+    record Request(String method, String path, Optional<Json> body) {
         static Request get(String path) {
             return new Request("GET", path, Optional.empty());
         }
 
-        static Request of(String method, String path, JsonNode body) {
+        static Request of(String method, String path, Json body) {
             return new Request(method, path, Optional.of(body));
         }
     }
@@ -187,9 +188,8 @@ final class ApiServer implements AutoCloseable {
 
     private Answer exchange(Client client, Request request, Deadline deadline)
             throws IOException, InterruptedException {
-        HttpResponse<Body> response = start(client, request, deadline);
-        try (Body body = response.body()) {
-            return Answer.of(response, body.rest(deadline));
+        try (Body body = start(client, request, deadline, ApiServer::sendCall)) {
+            return Answer.of(body.head, body.rest(deadline));
         }
     }
 
@@ -200,19 +200,53 @@ final class ApiServer implements AutoCloseable {
      * @return the answer if the server has refused the watch
      */
     Optional<Answer> watch(String path, Deadline opening, Events events) throws IOException, InterruptedException {
-        try (Client client = clientsOfWatch.get()) {
-            HttpResponse<Body> response = start(client, Request.get(path), opening);
-            try (Body body = response.body()) {
-                if (response.statusCode() / 100 != 2) {
-                    return Optional.of(Answer.of(response, body.rest(opening)));
-                }
-                events.read(body);
-                return Optional.empty();
+        try (Client client = clientsOfWatch.get();
+                Body body = start(client, Request.get(path), opening, ApiServer::sendWatch)) {
+            if (body.head.statusCode() / 100 != 2) {
+                return Optional.of(Answer.of(body.head, body.rest(opening)));
             }
+            events.read(body);
+            return Optional.empty();
         }
     }
 
-    private HttpResponse<Body> start(Client client, Request request, Deadline deadline)
+    /** Sends a request, and blocks until the headers of its answer have arrived. */
+    @FunctionalInterface
+    private interface Sender {
+        Body send(HttpClient http, HttpRequest.Builder request, Duration timeout)
+                throws IOException, InterruptedException;
+    }
+
+    private static Body sendCall(HttpClient http, HttpRequest.Builder request, Duration timeout)
+            throws IOException, InterruptedException {
+        return http.send(request.timeout(timeout).build(), Body::new).body();
+    }
+
+    /** Gives the request no timeout, because from JDK 26 on that would also end the events. Late headers count as a failed connect. */
+    private static Body sendWatch(HttpClient http, HttpRequest.Builder request, Duration timeout)
+            throws IOException, InterruptedException {
+        // the JDK's own future completes on the common pool, which the application may have blocked
+        CompletableFuture<Body> opened = new CompletableFuture<>();
+        CompletableFuture<?> exchange = http.sendAsync(request.build(), head -> {
+            Body body = new Body(head);
+            opened.complete(body);
+            return body;
+        });
+        var _ = exchange.handle((_, failure) -> failure != null && opened.completeExceptionally(failure));
+        try {
+            return opened.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
+        } catch (TimeoutException e) {
+            exchange.cancel(true);
+            throw new HttpConnectTimeoutException("the watch did not begin within " + Durations.rounded(timeout));
+        } catch (InterruptedException e) {
+            exchange.cancel(true);
+            throw e;
+        }
+    }
+
+    private Body start(Client client, Request request, Deadline deadline, Sender sender)
             throws IOException, InterruptedException {
         HttpRequest.Builder http = HttpRequest.newBuilder()
                 .version(client.version)
@@ -233,7 +267,7 @@ final class ApiServer implements AutoCloseable {
             http.header("Authorization", "Bearer " + TokenFile.requireToken("the token", bearer));
         }
         try {
-            return sendToAnyAddress(client, http, request.path(), deadline);
+            return sendToAnyAddress(client, http, request.path(), deadline, sender);
         } catch (ConnectException e) {
             // the JDK's client connects a second time on the closed channel, and forgets the first error
             Object why = rootOf(e) instanceof ClosedChannelException
@@ -244,16 +278,17 @@ final class ApiServer implements AutoCloseable {
     }
 
     /** A failed connect has sent nothing, so the request goes on to the next address. The JDK repeats no POST, PATCH or DELETE that has left. */
-    private HttpResponse<Body> sendToAnyAddress(Client client, HttpRequest.Builder http, String path, Deadline deadline)
+    private Body sendToAnyAddress(
+            Client client, HttpRequest.Builder http, String path, Deadline deadline, Sender sender)
             throws IOException, InterruptedException {
         URI address = Objects.requireNonNullElse(client.address, addresses.preferred());
         for (int tried = 1; ; tried++) {
             Duration left = deadline.required("a request to " + this);
-            http.uri(address.resolve(path)).timeout(left.minus(Durations.min(BEFORE_THE_RUNNER, left.dividedBy(2))));
+            Duration timeout = left.minus(Durations.min(BEFORE_THE_RUNNER, left.dividedBy(2)));
             try {
-                HttpResponse<Body> response = client.http.send(http.build(), headers -> new Body());
+                Body body = sender.send(client.http, http.uri(address.resolve(path)), timeout);
                 client.address = address;
-                return response;
+                return body;
             } catch (ConnectException | HttpConnectTimeoutException e) {
                 client.address = null;
                 address = addresses.after(address);

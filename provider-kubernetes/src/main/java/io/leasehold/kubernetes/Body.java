@@ -19,7 +19,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets one thread read the lines of an answer as they arrive, with a deadline. The timeout of the JDK's client ends with the headers, and its futures
+ * Lets one thread read the lines of an answer as they arrive, with a deadline. Up to JDK 25, the timeout of the JDK's client ends with the headers. Its futures
  * complete on the common pool, which the application may have blocked.
  */
 final class Body implements HttpResponse.BodySubscriber<Body>, AutoCloseable {
@@ -27,10 +27,16 @@ final class Body implements HttpResponse.BodySubscriber<Body>, AutoCloseable {
     /** A line, or the end of the body. */
     private record Part(Optional<String> line, Optional<Throwable> failure) {}
 
+    final HttpResponse.ResponseInfo head;
+
     private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
     private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
     private volatile boolean isComplete;
+
+    Body(HttpResponse.ResponseInfo head) {
+        this.head = head;
+    }
 
     /**
      * Blocks until the next line has arrived.

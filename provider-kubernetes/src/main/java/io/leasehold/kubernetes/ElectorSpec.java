@@ -1,12 +1,11 @@
 package io.leasehold.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Durations;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.ProviderTraits;
+import io.leasehold.recordstore.json.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -35,20 +34,20 @@ record ElectorSpec(String holder, Duration duration, Instant acquired, Instant r
     private static final DateTimeFormatter MICROSECONDS =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'").withZone(ZoneOffset.UTC);
 
-    static ElectorSpec read(JsonNode spec) {
+    static ElectorSpec read(Json spec) {
         return new ElectorSpec(
-                spec.path("holderIdentity").asText(""),
+                spec.path("holderIdentity").asText(),
                 Duration.ofSeconds(Math.max(1, spec.path("leaseDurationSeconds").asLong(USUAL_SECONDS))),
                 time(spec.path("acquireTime")),
                 time(spec.path("renewTime")));
     }
 
-    private static Instant time(JsonNode text) {
+    private static Instant time(Json text) {
         return text.isTextual() ? Instant.parse(text.asText()) : Instant.EPOCH;
     }
 
     /** The duration has a second more than the ttl, because client-go sees only whole seconds of {@code renewTime}. */
-    static ObjectNode write(LeaseRecord record, ObjectNode spec) {
+    static Json write(LeaseRecord record, Json spec) {
         return spec.put("holderIdentity", holderOf(record))
                 .put("leaseDurationSeconds", record.ttl().plusMillis(1_999).toSeconds())
                 .put("acquireTime", MICROSECONDS.format(millis(record.acquiredAt())))

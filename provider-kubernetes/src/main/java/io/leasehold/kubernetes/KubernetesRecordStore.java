@@ -2,8 +2,6 @@ package io.leasehold.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Capability;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseAdmin;
@@ -15,6 +13,7 @@ import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.recordstore.StoreFeatures;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.recordstore.spi.BlockingStore;
 import io.leasehold.recordstore.spi.Pages;
 import io.leasehold.recordstore.spi.RequestRunner;
@@ -71,7 +70,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
                 Answer first =
                         server.send(runner, Request.get(pathOf(LeaseAdmin.CLEANUP)), within(left.dividedBy(addresses)));
                 if (first.mayPass()) {
-                    JsonNode unused = first.require("read a Lease");
+                    Json unused = first.require("read a Lease");
                 }
                 return first;
             } catch (IOException e) {
@@ -132,7 +131,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
         boolean isNew = expected.equals(Version.ABSENT);
         LeaseObject next = LeaseObject.of(key, expected, record);
         transitions.after(key, expected, record).ifPresent(next::countTransitions);
-        JsonNode lease = next.json();
+        Json lease = next.json();
         Request request = isNew ? Request.of("POST", server.leases(), lease) : Request.of("PATCH", pathOf(key), lease);
         Answer answer = server.send(client, request, within(timeout));
         return leaseOf(answer, isNew ? "create" : "patch", key)
@@ -145,7 +144,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
         if (expected.equals(Version.ABSENT)) {
             return false;
         }
-        ObjectNode options = Answer.JSON.createObjectNode();
+        Json options = Json.object();
         options.putObject("preconditions").put("resourceVersion", expected.text());
         Answer answer = server.send(client, Request.of("DELETE", pathOf(key), options), within(timeout));
         if (answer.isForbidden()) {
@@ -161,7 +160,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
                 : Optional.of(noted(answer.require(verb + " the Lease of '" + key + "'")));
     }
 
-    private LeaseObject noted(JsonNode json) {
+    private LeaseObject noted(Json json) {
         LeaseObject lease = new LeaseObject(json);
         revisions.note(lease);
         transitions.note(lease);
@@ -219,7 +218,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
             return answer.isForbidden()
                     ? ""
                     : answer.require("list the Leases")
-                            .at("/metadata/resourceVersion")
+                            .path("metadata", "resourceVersion")
                             .asText();
         } catch (IOException e) {
             throw new LeaseUnavailableException(server + " cannot be used: " + e, e);
@@ -232,7 +231,7 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
             try {
                 Answer answer = server.send(Request.get(server.leases() + query), within(left));
                 if (answer.mayPass()) {
-                    JsonNode unused = answer.require("list the Leases");
+                    Json unused = answer.require("list the Leases");
                 }
                 return answer;
             } catch (IOException e) {
@@ -273,8 +272,9 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
             if (answer.isForbidden()) {
                 rights.doubt();
             }
-            Optional<String> following =
-                    Optional.of(answer.json().at("/metadata/continue").asText()).filter(token -> !token.isEmpty());
+            Optional<String> following = Optional.of(
+                            answer.json().path("metadata", "continue").asText())
+                    .filter(token -> !token.isEmpty());
             // etcd has compacted the state of the first page; the server offers to go on in the present one
             boolean isExpired = answer.status() == HttpURLConnection.HTTP_GONE && following.isPresent();
             List<String> keys = isExpired ? List.of() : keysOf(answer.require("list the Leases"));
@@ -282,9 +282,9 @@ final class KubernetesRecordStore extends BlockingStore<Client> {
             return Optional.of(keys);
         }
 
-        private List<String> keysOf(JsonNode page) {
+        private List<String> keysOf(Json page) {
             List<String> keys = new ArrayList<>();
-            for (JsonNode lease : page.path("items")) {
+            for (Json lease : page.path("items").elements()) {
                 try {
                     Optional.of(new LeaseObject(lease).key())
                             .filter(key -> key.startsWith(prefix))

@@ -2,12 +2,11 @@ package io.leasehold.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.recordstore.spi.KeyNames;
 import java.time.DateTimeException;
@@ -17,7 +16,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** A Lease of Kubernetes, as the envelope of a record. {@code docs/RECORD.md} defines the form. */
-record LeaseObject(JsonNode json) {
+record LeaseObject(Json json) {
 
     /** The annotation with the record, and the label of all Leases that have one. */
     static final String RECORD = "leasehold.io/record";
@@ -47,11 +46,8 @@ record LeaseObject(JsonNode json) {
     /** Serves as a new object, and as a merge patch that keeps the labels and annotations of others. */
     static LeaseObject of(String key, Version expected, LeaseRecord record) {
         boolean isNew = expected.equals(Version.ABSENT);
-        ObjectNode lease = Answer.JSON
-                .createObjectNode()
-                .put("apiVersion", "coordination.k8s.io/v1")
-                .put("kind", "Lease");
-        ObjectNode metadata = lease.putObject("metadata").put("name", nameOf(key));
+        Json lease = Json.object().put("apiVersion", "coordination.k8s.io/v1").put("kind", "Lease");
+        Json metadata = lease.putObject("metadata").put("name", nameOf(key));
         if (!isNew) {
             metadata.put("resourceVersion", expected.text());
         }
@@ -61,7 +57,7 @@ record LeaseObject(JsonNode json) {
                 .put(RECORD, new String(RecordCodec.encode(record), UTF_8))
                 .put(REPLACES, expected.text());
         if (!ElectorSpec.namesOtherElector(record)) {
-            ObjectNode spec = ElectorSpec.write(record, lease.putObject("spec"));
+            Json spec = ElectorSpec.write(record, lease.putObject("spec"));
             if (isNew) {
                 spec.put(TRANSITIONS, 0); // other electors count on from here
             }
@@ -71,13 +67,13 @@ record LeaseObject(JsonNode json) {
 
     /** Sets {@code spec.leaseTransitions}, unless the spec is another elector's. */
     void countTransitions(int transitions) {
-        if (json.path("spec") instanceof ObjectNode spec) {
-            spec.put(TRANSITIONS, transitions);
+        if (json.has("spec")) {
+            json.path("spec").put(TRANSITIONS, transitions);
         }
     }
 
     int transitions() {
-        return json.path("spec").path(TRANSITIONS).asInt(0);
+        return (int) json.path("spec", TRANSITIONS).asLong(0);
     }
 
     /** Who holds the Lease or held it last, as {@code holderIdentity} would name it. Empty if nobody has, or the Lease cannot be read. */
@@ -91,11 +87,11 @@ record LeaseObject(JsonNode json) {
     }
 
     String name() {
-        return json.at("/metadata/name").asText();
+        return json.path("metadata", "name").asText();
     }
 
     Version version() {
-        return new Version(json.at("/metadata/resourceVersion").asText());
+        return new Version(json.path("metadata", "resourceVersion").asText());
     }
 
     /** The version as the number of the write among all writes of Leases; 0 if it is no number that a token can hold. */
@@ -108,7 +104,7 @@ record LeaseObject(JsonNode json) {
      * the API server grows although a new cluster begins its revisions again.
      */
     long firstGeneration() {
-        JsonNode created = json.at("/metadata/creationTimestamp"); // in whole seconds, so it is rounded up
+        Json created = json.path("metadata", "creationTimestamp"); // in whole seconds, so it is rounded up
         long seconds = created.isTextual() ? Instant.parse(created.asText()).getEpochSecond() + 1 : 0;
         return revision() == 0 ? 0 : revision() + Math.max(0, seconds) * 1_000_000;
     }
@@ -123,7 +119,9 @@ record LeaseObject(JsonNode json) {
     }
 
     private Optional<String> annotation(String name) {
-        return Optional.ofNullable(json.at("/metadata/annotations").get(name)).map(JsonNode::asText);
+        return Optional.of(json.path("metadata", "annotations", name))
+                .filter(Json::isTextual)
+                .map(Json::asText);
     }
 
     /** Whether another elector holds the Lease, and no record tells of a grant. */

@@ -1,9 +1,9 @@
 package io.leasehold.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.LeaseClock;
 import io.leasehold.Watch;
 import io.leasehold.recordstore.RecordStore.Changes;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.recordstore.spi.KeyListeners;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.DaemonThreads;
@@ -41,7 +41,7 @@ final class LeaseWatch implements AutoCloseable {
 
     private final ApiServer server;
     private final Runnable whenForbidden;
-    private final Function<JsonNode, LeaseObject> leases;
+    private final Function<Json, LeaseObject> leases;
     private final KeyListeners listeners = new KeyListeners();
 
     /** The key of each watched Lease, by its name. */
@@ -50,7 +50,7 @@ final class LeaseWatch implements AutoCloseable {
     private @Nullable Reader reader;
     private boolean isClosed;
 
-    LeaseWatch(ApiServer server, Runnable whenForbidden, Function<JsonNode, LeaseObject> leases) {
+    LeaseWatch(ApiServer server, Runnable whenForbidden, Function<Json, LeaseObject> leases) {
         this.server = server;
         this.whenForbidden = whenForbidden;
         this.leases = leases;
@@ -183,7 +183,7 @@ final class LeaseWatch implements AutoCloseable {
             while (!lost.isOver()) {
                 try {
                     Optional<String> line = events.nextLine(idle);
-                    if (line.isEmpty() || !tell(Answer.JSON.readTree(line.get()))) {
+                    if (line.isEmpty() || !tell(Json.parse(line.get()))) {
                         return;
                     }
                     unansweredBeforeSilence = server.unanswered();
@@ -202,7 +202,7 @@ final class LeaseWatch implements AutoCloseable {
         }
 
         /** Returns false if the server has ended the watch with an error. */
-        private boolean tell(JsonNode event) {
+        private boolean tell(Json event) {
             String type = event.path("type").asText();
             if (type.equals("ERROR")) {
                 return false;

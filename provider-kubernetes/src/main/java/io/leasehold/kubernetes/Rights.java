@@ -1,12 +1,11 @@
 package io.leasehold.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.kubernetes.ApiServer.Request;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.spi.Backoff;
 import io.leasehold.spi.DaemonThreads;
 import io.leasehold.spi.Deadline;
@@ -153,17 +152,17 @@ final class Rights implements AutoCloseable {
     }
 
     private boolean isAllowed(String verb, Deadline deadline) throws IOException, InterruptedException {
-        ObjectNode review = Answer.JSON.createObjectNode();
+        Json review = Json.object();
         review.putObject("spec")
                 .putObject("resourceAttributes")
                 .put("namespace", server.namespace())
                 .put("group", "coordination.k8s.io")
                 .put("resource", "leases")
                 .put("verb", verb);
-        JsonNode answer = server.send(
+        Json answer = server.send(
                         Request.of("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review), deadline)
                 .require("review a permission");
-        return answer.at("/status/allowed").asBoolean();
+        return answer.path("status", "allowed").asBoolean();
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.leasehold.kubernetes;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.kubernetes.TestCluster.Namespace;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.tck.FaultProxy;
 import io.leasehold.tck.ServerProcess;
 import io.leasehold.tck.ServerProcessFixture;
@@ -84,10 +84,10 @@ final class KubernetesFixture extends StoreFixture implements ServerProcessFixtu
     private void rewrite(String key, UnaryOperator<String> change) {
         String record = namespace
                 .lease(key)
-                .at("/metadata/annotations")
+                .path("metadata", "annotations")
                 .path(LeaseObject.RECORD)
                 .asText();
-        ObjectNode patch = Answer.JSON.createObjectNode();
+        Json patch = Json.object();
         patch.putObject("metadata").putObject("annotations").put(LeaseObject.RECORD, change.apply(record));
         namespace.patch(key, patch);
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.leasehold.Capability;
 import io.leasehold.FencingToken;
@@ -25,6 +24,7 @@ import io.leasehold.Tls;
 import io.leasehold.kubernetes.ApiServer.Request;
 import io.leasehold.kubernetes.TestCluster.Namespace;
 import io.leasehold.recordstore.RecordStore;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.spi.Deadline;
 import io.leasehold.tck.FaultProxy;
 import java.net.URI;
@@ -86,7 +86,7 @@ class KubernetesProviderTest {
             for (LeaseClient leader : List.of(one, other, other, one)) {
                 leader.acquire("job", LONG).release();
             }
-            assertThat(namespace.lease("job").at("/spec/leaseTransitions").asInt())
+            assertThat(namespace.lease("job").path("spec", "leaseTransitions").asLong(-1))
                     .isEqualTo(2);
 
             Lease held = one.acquire(LeaseSpec.of("job").ttl(DAY), LONG);
@@ -95,7 +95,7 @@ class KubernetesProviderTest {
                     .until(() -> !one.inspect("job").orElseThrow().queue().isEmpty());
             held.release();
             waiter.get().release();
-            assertThat(namespace.lease("job").at("/spec/leaseTransitions").asInt())
+            assertThat(namespace.lease("job").path("spec", "leaseTransitions").asLong(-1))
                     .isEqualTo(3);
         }
     }
@@ -122,11 +122,11 @@ class KubernetesProviderTest {
             Lease lease = leases.acquire(LeaseSpec.of("job").ttl(DAY), LONG);
             assertThat(namespace.kubectl("get", "leases")).containsPattern("job +leasehold:pod-1 ");
             LeaseRecord record = leases.inspect("job").orElseThrow();
-            JsonNode spec = namespace.lease("job").path("spec");
+            Json spec = namespace.lease("job").path("spec");
             assertThat(Instant.parse(spec.path("acquireTime").asText())).isEqualTo(record.acquiredAt());
             assertThat(Instant.parse(spec.path("renewTime").asText()).plus(DAY)).isEqualTo(record.expiresAt());
             lease.release();
-            assertThat(namespace.lease("job").at("/spec/holderIdentity").asText())
+            assertThat(namespace.lease("job").path("spec", "holderIdentity").asText())
                     .isEmpty();
         }
     }
@@ -188,7 +188,7 @@ class KubernetesProviderTest {
                 assertThat(next.acquire(LeaseSpec.of("job").latestTerm(), LONG).token())
                         .isGreaterThan(before);
             }
-            assertThat(namespace.lease("job").at("/metadata/labels/team").asText())
+            assertThat(namespace.lease("job").path("metadata", "labels", "team").asText())
                     .isEqualTo("a");
         }
     }
@@ -337,7 +337,7 @@ class KubernetesProviderTest {
     void theFlowSchemaThatWeShipGivesHeartbeatsThePriorityOfLeaderElections() throws Exception {
         String flowControl = "/apis/flowcontrol.apiserver.k8s.io/v1/";
         String elections = cluster.require(Request.get(flowControl + "prioritylevelconfigurations/leader-election"))
-                .at("/metadata/uid")
+                .path("metadata", "uid")
                 .asText();
         HttpClient http = httpClient();
         HttpRequest patch = HttpRequest.newBuilder(
@@ -354,7 +354,7 @@ class KubernetesProviderTest {
 
         String schema = Files.readString(Path.of("deploy", "flow-schema.yaml"));
         cluster.create(
-                flowControl + "flowschemas", new YAMLMapper().readTree(schema.replace("default", namespace.name)));
+                flowControl + "flowschemas", new Json(new YAMLMapper().readValue(schema.replace("default", namespace.name), Object.class)));
 
         await().atMost(LONG).until(level, elections::equals);
     }
@@ -384,7 +384,7 @@ class KubernetesProviderTest {
             Files.writeString(
                     namespace.token(),
                     cluster.create(account + "/leasehold/token", json("{'spec': {}}"))
-                            .at("/status/token")
+                            .path("status", "token")
                             .asText());
             await().atMost(LONG)
                     .untilAsserted(() -> assertThatThrownBy(control::ping).hasMessageContaining("HTTP 401"));

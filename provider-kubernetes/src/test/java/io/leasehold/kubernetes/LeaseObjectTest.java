@@ -3,12 +3,12 @@ package io.leasehold.kubernetes;
 import static io.leasehold.kubernetes.TestCluster.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.recordstore.RecordStore.Version;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.recordstore.json.RecordCodec;
 import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
@@ -35,24 +35,22 @@ class LeaseObjectTest {
             .expiresAt(NOON.plusMillis(17_500))
             .build();
 
-    private static ObjectNode otherSpec(String holder, String renewed) {
+    private static Json otherSpec(String holder, String renewed) {
         return json(
                 "{'holderIdentity': '%s', 'leaseDurationSeconds': 10, 'acquireTime': '2030-01-01T13:00:00.000001Z', 'renewTime': '2030-01-01T13:00:%sZ'}",
                 holder, renewed);
     }
 
-    private static LeaseRecord read(LeaseRecord written, ObjectNode spec) {
-        ObjectNode lease =
-                (ObjectNode) LeaseObject.of("job", new Version("50"), written).json();
-        return new LeaseObject(lease.set("spec", spec)).stored("job", 1).record();
+    private static LeaseRecord read(LeaseRecord written, Json spec) {
+        Json lease = LeaseObject.of("job", new Version("50"), written).json();
+        return new LeaseObject(lease.put("spec", spec)).stored("job", 1).record();
     }
 
     @Test
     void theFormIsThatOfTheManual() {
-        ObjectNode lease =
-                (ObjectNode) LeaseObject.of("job", new Version("50"), HELD).json();
+        Json lease = LeaseObject.of("job", new Version("50"), HELD).json();
         assertThat(new LeaseObject(lease).stored("job", 1).record()).isEqualTo(HELD);
-        lease.withObject("/metadata/annotations").remove("leasehold.io/record");
+        ((Map<?, ?>) lease.path("metadata", "annotations").value()).remove("leasehold.io/record");
         assertThat(json("%s", lease)).isEqualTo(json("""
                 {'apiVersion': 'coordination.k8s.io/v1', 'kind': 'Lease',
                  'metadata': {'name': 'job', 'resourceVersion': '50', 'labels': {'leasehold.io/record': '1'},
@@ -116,7 +114,7 @@ class LeaseObjectTest {
         LeaseRecord reserved =
                 HELD.toBuilder().free().reservedFor(HolderId.of("pod-2")).build();
         LeaseObject lease = LeaseObject.of("job", new Version("50"), reserved);
-        assertThat(lease.json().at("/spec/holderIdentity").asText()).isEqualTo("leasehold:pod-2");
+        assertThat(lease.json().path("spec", "holderIdentity").asText()).isEqualTo("leasehold:pod-2");
         assertThat(lease.stored("job", 1).record()).isEqualTo(reserved);
     }
 

@@ -3,12 +3,11 @@ package io.leasehold.kubernetes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.leasehold.LeaseClock;
 import io.leasehold.ProviderSettings;
 import io.leasehold.kubernetes.ApiServer.Request;
+import io.leasehold.recordstore.json.Json;
 import io.leasehold.servers.KubernetesLauncher;
 import io.leasehold.servers.RunningServer;
 import io.leasehold.spi.Deadline;
@@ -73,9 +72,10 @@ final class TestCluster implements AutoCloseable {
         create("/api/v1/namespaces", json("{'metadata': {'name': '%s'}}", namespace.name));
         YAMLMapper yaml = new YAMLMapper();
         try {
-            for (JsonNode object : yaml.readerFor(JsonNode.class)
-                    .<JsonNode>readValues(Path.of("deploy", "role.yaml").toFile())
+            for (Object document : yaml.readerFor(Object.class)
+                    .readValues(Path.of("deploy", "role.yaml").toFile())
                     .readAll()) {
+                Json object = new Json(document);
                 String version = object.path("apiVersion").asText();
                 String kinds = object.path("kind").asText().toLowerCase(Locale.ROOT) + "s";
                 create(
@@ -83,10 +83,10 @@ final class TestCluster implements AutoCloseable {
                                 + kinds,
                         object);
             }
-            JsonNode token = create(
+            Json token = create(
                     "/api/v1/namespaces/" + namespace.name + "/serviceaccounts/leasehold/token",
                     json("{'spec': {'expirationSeconds': 36000}}"));
-            Files.writeString(namespace.token(), token.at("/status/token").asText());
+            Files.writeString(namespace.token(), token.path("status", "token").asText());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -94,19 +94,19 @@ final class TestCluster implements AutoCloseable {
         return namespace;
     }
 
-    static ObjectNode json(String format, Object... values) {
+    static Json json(String format, Object... values) {
         try {
-            return (ObjectNode) Answer.JSON.readTree(format.formatted(values).replace('\'', '"'));
+            return Json.parse(format.formatted(values).replace('\'', '"'));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    JsonNode create(String path, JsonNode object) {
+    Json create(String path, Json object) {
         return require(Request.of("POST", path, object));
     }
 
-    JsonNode require(Request request) {
+    Json require(Request request) {
         Answer answer = send(request);
         assertThat(answer.status()).as("%s: %s", request, answer).isBetween(200, 299);
         return answer.json();
@@ -170,25 +170,25 @@ final class TestCluster implements AutoCloseable {
             return "/apis/coordination.k8s.io/v1/namespaces/" + name + "/leases/" + LeaseObject.nameOf(key);
         }
 
-        JsonNode lease(String key) {
+        Json lease(String key) {
             return require(Request.get(pathOf(key)));
         }
 
-        void patch(String key, JsonNode change) {
+        void patch(String key, Json change) {
             require(Request.of("PATCH", pathOf(key), change));
         }
 
         /** Changes the Role, and returns when the server goes by it. */
         void allow(List<String> verbs) {
-            ObjectNode role = json("{'rules': [{'apiGroups': ['coordination.k8s.io'], 'resources': ['leases']}]}");
-            verbs.forEach(((ObjectNode) role.at("/rules/0")).putArray("verbs")::add);
+            Json role = json("{'rules': [{'apiGroups': ['coordination.k8s.io'], 'resources': ['leases']}]}");
+            role.path("rules").elements().getFirst().put("verbs", verbs);
             require(Request.of(
                     "PATCH", "/apis/rbac.authorization.k8s.io/v1/namespaces/" + name + "/roles/leasehold", role));
             ALL_VERBS.forEach(verb -> await(verb, verbs.contains(verb)));
         }
 
         private void await(String verb, boolean isAllowed) {
-            JsonNode review = json(
+            Json review = json(
                     "{'spec': {'user': 'system:serviceaccount:%s:leasehold', 'resourceAttributes':"
                             + " {'namespace': '%s', 'group': 'coordination.k8s.io', 'resource': 'leases', 'verb': '%s'}}}",
                     name, name, verb);
@@ -197,7 +197,7 @@ final class TestCluster implements AutoCloseable {
                                     PATIENCE,
                                     () -> isAllowed
                                             == create("/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
-                                                    .at("/status/allowed")
+                                                    .path("status", "allowed")
                                                     .asBoolean()))
                     .as("whether the server follows the Role")
                     .isTrue();

@@ -1,12 +1,10 @@
 package io.leasehold.tck;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.leasehold.Capability;
 import io.leasehold.LeaseClock;
 import io.leasehold.ProviderTraits;
 import io.leasehold.internal.Internal;
+import io.leasehold.recordstore.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -214,28 +212,32 @@ public final class TckReport {
         return tree().toString();
     }
 
-    private synchronized ObjectNode tree() {
-        ObjectMapper mapper = new ObjectMapper();
-        ObjectNode tree = mapper.createObjectNode().put("provider", provider).put("test", name);
-        tree.set("environment", mapper.valueToTree(environment()));
-        tree.set("seeds", mapper.valueToTree(seeds));
-        tree.put("millis", took.toMillis());
-        ObjectNode millisOfTests = tree.putObject("millisOfTests");
+    private synchronized Json tree() {
+        Json millisOfTests = Json.object();
         durations.forEach((test, duration) -> millisOfTests.put(test, duration.toMillis()));
-        tree.set("capabilities", mapper.valueToTree(capabilities()));
-        ArrayNode all = tree.putArray("rules");
-        for (Rule rule : rules.values()) {
-            ObjectNode one = all.addObject().put("id", rule.id()).put("level", word(rule.level()));
-            one.put("side", rule.side().name()).put("outcome", word(rule.outcome()));
-            ArrayNode tests = one.putArray("tests");
-            for (Test test : rule.tests()) {
-                ObjectNode entry = tests.addObject().put("name", test.name()).put("outcome", word(test.outcome()));
-                if (!test.detail().isEmpty()) {
-                    entry.put("detail", test.detail());
-                }
-            }
-        }
-        return tree;
+        return Json.object()
+                .put("provider", provider)
+                .put("test", name)
+                .put("environment", environment())
+                .put("seeds", new TreeMap<>(seeds))
+                .put("millis", took.toMillis())
+                .put("millisOfTests", millisOfTests)
+                .put("capabilities", capabilities())
+                .put("rules", rules.values().stream().map(TckReport::tree).toList());
+    }
+
+    private static Json tree(Rule rule) {
+        return Json.object()
+                .put("id", rule.id())
+                .put("level", word(rule.level()))
+                .put("side", rule.side().name())
+                .put("outcome", word(rule.outcome()))
+                .put("tests", rule.tests().stream().map(TckReport::tree).toList());
+    }
+
+    private static Json tree(Test test) {
+        Json tree = Json.object().put("name", test.name()).put("outcome", word(test.outcome()));
+        return test.detail().isEmpty() ? tree : tree.put("detail", test.detail());
     }
 
     /** Writes the report as text and as JSON, into files of the class's name. */

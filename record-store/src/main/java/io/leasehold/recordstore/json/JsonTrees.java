@@ -20,7 +20,7 @@ import java.util.Map;
 final class JsonTrees {
 
     /** What has no Java value, as JSON spells it. */
-    private enum Absent {
+    enum Absent {
         NULL("null"),
         NO_INPUT("");
 
@@ -78,7 +78,7 @@ final class JsonTrees {
         return array;
     }
 
-    /** Writes what {@link #read} has returned, or a part of it, for an error message. */
+    /** Writes what {@link #read} has returned, or a part of it. An enum is written as its name. */
     static String toJson(Object value) {
         return switch (value) {
             case Map<?, ?> object ->
@@ -90,6 +90,7 @@ final class JsonTrees {
                 '"' + String.valueOf(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
             case Double real when real.isInfinite() -> toJson(real.toString());
             case Absent absent -> absent.json;
+            case Enum<?> constant -> toJson(constant.name());
             default -> value.toString();
         };
     }

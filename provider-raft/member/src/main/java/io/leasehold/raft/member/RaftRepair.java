@@ -1,6 +1,5 @@
 package io.leasehold.raft.member;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseUnavailableException;
@@ -16,6 +15,7 @@ import io.leasehold.raft.member.internal.storage.Disk;
 import io.leasehold.raft.member.internal.storage.FileDamageException;
 import io.leasehold.raft.member.internal.storage.Identity;
 import io.leasehold.raft.member.internal.storage.Layout;
+import io.leasehold.recordstore.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,7 +122,7 @@ public final class RaftRepair {
     private static void requireNoLeader(MemberSettings settings) {
         try (Connections connections = new Connections(settings)) {
             Peers peers = new Peers(settings.self().id(), connections);
-            for (Map.Entry<RaftMember, JsonNode> peer :
+            for (Map.Entry<RaftMember, Json> peer :
                     peers.status(settings.peers()).entrySet()) {
                 if (Peers.leads(peer.getValue())) {
                     throw new IllegalStateException("member " + peer.getKey() + " leads, so the group has a majority."

@@ -1,8 +1,5 @@
 package io.leasehold.raft.member.internal.consensus;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.protocol.MemberGrpc;
 import io.leasehold.raft.protocol.MemberGrpc.MemberFutureStub;
@@ -10,6 +7,8 @@ import io.leasehold.raft.protocol.StatusAnswer;
 import io.leasehold.raft.protocol.StatusRequest;
 import io.leasehold.raft.protocol.VouchAnswer;
 import io.leasehold.raft.protocol.VouchRequest;
+import io.leasehold.recordstore.json.Json;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -29,7 +28,6 @@ import org.slf4j.LoggerFactory;
 public record Peers(String self, Connections connections) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
-    private static final JsonMapper JSON = new JsonMapper();
 
     /** Nobody is waited for who refuses the connection. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -49,21 +47,21 @@ public record Peers(String self, Connections connections) {
     }
 
     /** What {@code RaftLeaseNode.status()} returns there. */
-    public Map<RaftMember, JsonNode> status(Collection<RaftMember> members) {
+    public Map<RaftMember, Json> status(Collection<RaftMember> members) {
         Map<RaftMember, StatusAnswer> answers =
                 ask(members, peer -> peer.status(StatusRequest.getDefaultInstance()), LOG::info);
-        Map<RaftMember, JsonNode> all = new LinkedHashMap<>();
+        Map<RaftMember, Json> all = new LinkedHashMap<>();
         answers.forEach((member, answer) -> {
             try {
-                all.put(member, JSON.readTree(answer.getJson()));
-            } catch (JsonProcessingException e) {
+                all.put(member, Json.parse(answer.getJson()));
+            } catch (IOException e) {
                 LOG.warn("the status of {} cannot be read: {}", member, e.getMessage());
             }
         });
         return all;
     }
 
-    public static boolean leads(JsonNode status) {
+    public static boolean leads(Json status) {
         return status.path("state").asText().equals("leading");
     }
 

@@ -1,13 +1,12 @@
 package io.leasehold.raft.member.internal.service;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.leasehold.raft.RaftMember;
 import io.leasehold.raft.member.internal.consensus.Consensus;
 import io.leasehold.raft.member.internal.consensus.NotProposedException;
 import io.leasehold.raft.member.internal.consensus.Peers;
 import io.leasehold.raft.member.internal.storage.RecordTable;
 import io.leasehold.raft.protocol.Operation;
+import io.leasehold.recordstore.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +60,7 @@ public record Operations(Consensus consensus, RecordTable table, Peers peers) {
                 throw new IllegalArgumentException(member + " cannot be added: " + voter + " is a member");
             }
         }
-        JsonNode status = peers.status(List.of(member)).get(member);
+        Json status = peers.status(List.of(member)).get(member);
         if (status == null) {
             throw new NotProposedException(member + " does not answer; start it with --join first");
         }
@@ -121,14 +120,14 @@ public record Operations(Consensus consensus, RecordTable table, Peers peers) {
 
     /** Each member is asked now: Ratis's last contact with one may be from just before its crash. */
     private List<RaftMember> ready(List<RaftMember> members) {
-        Map<RaftMember, JsonNode> answers = peers.status(members);
+        Map<RaftMember, Json> answers = peers.status(members);
         return members.stream()
-                .filter(member -> member.id().equals(peers.self())
-                        || isReady(member, answers.getOrDefault(member, MissingNode.getInstance())))
+                .filter(member ->
+                        member.id().equals(peers.self()) || isReady(member, answers.getOrDefault(member, Json.MISSING)))
                 .toList();
     }
 
-    private static boolean isReady(RaftMember member, JsonNode status) {
+    private static boolean isReady(RaftMember member, Json status) {
         return status.path("ready").asBoolean()
                 && status.path("member").asText().equals(member.id());
     }
