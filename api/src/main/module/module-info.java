@@ -3,7 +3,6 @@ module io.leasehold {
     requires static transitive org.jspecify;
     requires static java.management;
     requires transitive java.sql;
-    requires com.github.benmanes.caffeine;
     requires org.slf4j;
 
     exports io.leasehold;

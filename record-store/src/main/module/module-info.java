@@ -2,7 +2,6 @@
 module io.leasehold.recordstore {
     requires transitive io.leasehold;
     requires com.fasterxml.jackson.core;
-    requires com.github.benmanes.caffeine;
     requires org.slf4j;
 
     exports io.leasehold.manifest;

@@ -1,12 +1,12 @@
 package io.leasehold.client;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.leasehold.FencingToken;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.Caches;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +26,9 @@ final class KeyCache {
     private static final Set<LeaseId> HELD_BY_THIS_JVM = ConcurrentHashMap.newKeySet();
 
     /** A record may name them until their release is confirmed. Of those that stay unconfirmed, the oldest are forgotten. */
-    private static final Cache<LeaseId, Boolean> ENDED_IN_THIS_JVM = cache(MOST_UNCONFIRMED_RELEASES);
+    private static final Map<LeaseId, Boolean> ENDED_IN_THIS_JVM = Caches.bounded(MOST_UNCONFIRMED_RELEASES);
 
-    private final Cache<String, Seen> keys = cache(MOST_KEYS);
+    private final Map<String, Seen> keys = Caches.bounded(MOST_KEYS);
 
     @GuardedBy("this")
     private final Set<LeaseId> underWay = new HashSet<>();
@@ -38,15 +38,8 @@ final class KeyCache {
 
     private static final Seen NOTHING = new Seen(0, null, false);
 
-    static <K, V> Cache<K, V> cache(int entries) {
-        return Caffeine.newBuilder()
-                .maximumSize(entries)
-                .executor(Runnable::run)
-                .build();
-    }
-
     Seen seen(String key) {
-        Seen known = keys.getIfPresent(key);
+        Seen known = keys.get(key);
         return known == null ? NOTHING : known;
     }
 
@@ -90,7 +83,7 @@ final class KeyCache {
     synchronized boolean isOurs(LeaseRecord record) {
         return isUnderWay(record)
                 || record.leaseId()
-                        .filter(id -> HELD_BY_THIS_JVM.contains(id) || ENDED_IN_THIS_JVM.getIfPresent(id) != null)
+                        .filter(id -> HELD_BY_THIS_JVM.contains(id) || ENDED_IN_THIS_JVM.get(id) != null)
                         .isPresent();
     }
 
@@ -106,6 +99,6 @@ final class KeyCache {
     /** The back end confirmed that no record names the lease any more, nor ever will. */
     static void freed(LeaseId id) {
         HELD_BY_THIS_JVM.remove(id);
-        ENDED_IN_THIS_JVM.invalidate(id);
+        ENDED_IN_THIS_JVM.remove(id);
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.client;
 
 import io.leasehold.LeaseRecord;
+import io.leasehold.internal.Caches;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +18,7 @@ final class RecentTurns {
     private static final int MAX_TURNS = 50;
 
     private final ValidityClock clock;
-    private final Map<String, LastGrants> grants = Waiters.boundedMap();
+    private final Map<String, LastGrants> grants = Caches.bounded(Waiters.MOST_KEYS);
 
     private record Grant(long generation, long atNanos) {}
 

@@ -1,6 +1,5 @@
 package io.leasehold.client;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseException;
@@ -9,10 +8,12 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.UnsafeBackendException;
 import io.leasehold.internal.CachedLowestTerm;
+import io.leasehold.internal.Caches;
 import io.leasehold.internal.move.MoveRecord;
 import io.leasehold.internal.move.MoveTerm;
 import io.leasehold.spi.WriteLeaseProvider.AcquireResult;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -40,7 +41,7 @@ final class Terms {
     private final AtomicLong known = new AtomicLong(1);
 
     /** Of the keys whose term is above the lowest one. Forgetting one costs a refusal. */
-    private final Cache<String, Long> latest = KeyCache.cache(KeyCache.MOST_KEYS);
+    private final Map<String, Long> latest = Caches.bounded(KeyCache.MOST_KEYS);
 
     /** The store had this term while it was open. A later move raises all keys above it, so up to here the store itself refuses. */
     private final AtomicLong admitted = new AtomicLong(BELOW_ALL_MOVES);
@@ -68,7 +69,7 @@ final class Terms {
     long termOf(LeaseSpec spec) {
         long own = spec.term().getAsLong();
         if (spec.followsLatestTerm()) {
-            return Math.max(Math.max(own, known.get()), latest.asMap().getOrDefault(spec.key(), 1L));
+            return Math.max(Math.max(own, known.get()), latest.getOrDefault(spec.key(), 1L));
         }
         return spec.followsLowestTerm() ? known.get() : own;
     }

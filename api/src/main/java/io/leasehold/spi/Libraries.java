@@ -55,12 +55,6 @@ record Libraries(List<ClassLoader> loaders) {
                 "com.fasterxml.jackson.core:jackson-core",
                 "core.JsonFactory",
                 "com.fasterxml.jackson:jackson-bom"),
-        CAFFEINE(
-                "Caffeine",
-                "com.github.benmanes.caffeine",
-                "com.github.ben-manes.caffeine:caffeine",
-                "cache.Cache",
-                ""),
         REACTOR("Reactor", "reactor.core", "io.projectreactor:reactor-core", "publisher.Mono", ""),
         SLF4J("SLF4J", "org.slf4j", "org.slf4j:slf4j-api", "Logger", ""),
         NETTY("Netty", "io.netty", "io.netty:netty-common", "util.Version", "io.netty:netty-bom");

@@ -1,10 +1,10 @@
 package io.leasehold.s3;
 
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.recordstore.spi.ApacheErrors;
 import io.leasehold.spi.Causes;
 import java.io.IOException;
 import java.util.Set;
-import org.apache.hc.client5.http.ConnectTimeoutException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Says whether a request may be repeated after an error, and what the caller is told. */
@@ -27,7 +27,7 @@ final class S3Errors {
 
     /** Tells whether the server has turned a request away for now. Only then is a record written again. */
     static boolean isTurnedAway(Exception error) {
-        return Causes.include(error, ConnectTimeoutException.class)
+        return ApacheErrors.isConnectTimeout(error)
                 || (ofSdk(error) instanceof S3Exception answer
                         && (answer.statusCode() == CONFLICT
                                 || answer.isThrottlingException()

@@ -1,6 +1,5 @@
 package io.leasehold.recordstore;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseClock;
@@ -8,6 +7,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.Watch;
+import io.leasehold.internal.Caches;
 import io.leasehold.internal.GracePeriods;
 import io.leasehold.internal.InGracePeriod;
 import io.leasehold.recordstore.RecordStore.Life;
@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -45,10 +46,10 @@ final class GracePeriod implements GracePeriods {
     private final RecordStore store;
     private final LeaseClock clock;
     private final IdempotentRetries retries;
-    private final Cache<Epoch, Known> epochs = RecordCache.bounded(MAX_EPOCHS);
+    private final Map<Epoch, Known> epochs = Caches.bounded(MAX_EPOCHS);
 
     /** Epochs whose note this client could not write, as with a login that may only read. That is enough for a read, but not for a grant. */
-    private final Cache<Epoch, Known> unnoted = RecordCache.bounded(MAX_EPOCHS);
+    private final Map<Epoch, Known> unnoted = Caches.bounded(MAX_EPOCHS);
 
     private final Set<Epoch> logged = ConcurrentHashMap.newKeySet();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
@@ -129,7 +130,7 @@ final class GracePeriod implements GracePeriods {
     }
 
     private Optional<Known> learnForRead(String key, Life life, Duration ttl) throws InterruptedException {
-        Known withoutNote = unnoted.getIfPresent(Epoch.of(life));
+        Known withoutNote = unnoted.get(Epoch.of(life));
         if (withoutNote != null) {
             return Optional.of(withoutNote);
         }
@@ -137,7 +138,7 @@ final class GracePeriod implements GracePeriods {
             Optional<Known> known = learn(key, life, ttl, READ_TIMEOUT);
             return known.isPresent() ? known : learnPresent(key, ttl, READ_TIMEOUT);
         } catch (LeaseException e) {
-            return Optional.of(Optional.ofNullable(unnoted.getIfPresent(Epoch.of(store.life(key))))
+            return Optional.of(Optional.ofNullable(unnoted.get(Epoch.of(store.life(key))))
                     .orElseThrow(() -> e));
         }
     }
@@ -153,7 +154,7 @@ final class GracePeriod implements GracePeriods {
     /** Empty if the epoch is over. */
     private Optional<Known> learn(String key, Life life, Duration ttl, Duration timeout) throws InterruptedException {
         Epoch epoch = Epoch.of(life);
-        Known before = epochs.getIfPresent(epoch);
+        Known before = epochs.get(epoch);
         if (before != null) {
             return Optional.of(before);
         }
@@ -177,14 +178,14 @@ final class GracePeriod implements GracePeriods {
             return note.lostUntil(origin).map(until -> new Known(origin, toldNanos, until));
         } catch (Exception e) {
             if (note.isDue()) {
-                unnoted.asMap().putIfAbsent(Epoch.of(life), new Known(origin, toldNanos, origin.began()));
+                unnoted.putIfAbsent(Epoch.of(life), new Known(origin, toldNanos, origin.began()));
             }
             throw e;
         }
     }
 
     private void remember(Epoch epoch, Known known, Duration ttl) {
-        epochs.asMap().putIfAbsent(epoch, known);
+        epochs.putIfAbsent(epoch, known);
         if (!left(known, ttl).isZero() && logged.add(epoch)) {
             LOG.warn(
                     "the server has restarted or taken over, and may have lost grants. A grace period has begun, which is no outage:"
@@ -205,8 +206,7 @@ final class GracePeriod implements GracePeriods {
         Optional<String> whyNever = learnPresent(key, ttl, timeout)
                 .map(known -> known.origin().whyNoGracePeriod())
                 .filter(why -> !why.isEmpty());
-        Duration left =
-                epochs.asMap().values().stream().map(known -> left(known, ttl)).reduce(Duration.ZERO, Durations::max);
+        Duration left = epochs.values().stream().map(known -> left(known, ttl)).reduce(Duration.ZERO, Durations::max);
         return new Status(left, whyNever);
     }
 

@@ -5,6 +5,7 @@ import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.ProviderTraits;
+import io.leasehold.internal.Caches;
 import io.leasehold.spi.WriteLeaseProvider.AcquireRequest;
 import java.time.Duration;
 import java.util.Map;
@@ -48,7 +49,7 @@ final class OwnAttempts {
 
     OwnAttempts(RecordStoreProvider.Builder settings) {
         this.clock = settings.context.clock();
-        this.all = RecordCache.<LeaseId, Own>bounded(settings.rememberedLeases).asMap();
+        this.all = Caches.bounded(settings.rememberedLeases);
     }
 
     private Own of(LeaseId leaseId) {

@@ -1,6 +1,5 @@
 package io.leasehold.recordstore;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import io.leasehold.Capability;
 import io.leasehold.Durations;
 import io.leasehold.LeaseAdmin;
@@ -10,6 +9,7 @@ import io.leasehold.LeaseUnavailableException;
 import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits;
 import io.leasehold.Watch;
+import io.leasehold.internal.Caches;
 import io.leasehold.internal.Internal;
 import io.leasehold.recordstore.NotificationFilter.Interest;
 import io.leasehold.spi.Sweeper;
@@ -23,6 +23,7 @@ import io.leasehold.spi.WriteLeaseProvider.ReleaseResult;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -432,11 +433,11 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
         static Observations inMemory(LeaseClock clock, int keys) {
             record Sighting(String mark, long sinceNanos) {}
 
-            Cache<String, Sighting> sightings = RecordCache.bounded(keys);
+            Map<String, Sighting> sightings = Caches.bounded(keys);
             return (key, mark, age) -> {
                 long now = clock.nanoTime();
                 Sighting told = new Sighting(mark, now - age.toNanos());
-                Sighting first = sightings.asMap().merge(key, told, (old, latest) -> {
+                Sighting first = sightings.merge(key, told, (old, latest) -> {
                     boolean isOlder = old.mark().equals(mark) && old.sinceNanos() - latest.sinceNanos() <= 0;
                     return isOlder ? old : latest;
                 });

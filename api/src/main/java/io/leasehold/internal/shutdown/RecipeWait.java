@@ -1,7 +1,7 @@
 package io.leasehold.internal.shutdown;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.leasehold.LeaseClient;
+import io.leasehold.internal.Caches;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -14,11 +14,7 @@ import java.util.concurrent.CompletableFuture;
 public final class RecipeWait implements AutoCloseable {
 
     /** Of the whole JVM, because a recipe may know only a wrapper of the client that has the hook. */
-    private static final Set<RecipeWait> OPEN = Collections.newSetFromMap(Caffeine.newBuilder()
-            .weakKeys()
-            .executor(Runnable::run)
-            .<RecipeWait, Boolean>build()
-            .asMap());
+    private static final Set<RecipeWait> OPEN = Collections.newSetFromMap(Caches.withWeakKeys());
 
     private final LeaseClient client;
     private final Runnable wake;

@@ -34,7 +34,7 @@ final class JavaSurface {
 
     /** Finds the types that are public only for our own code, exported or not. The root POM has the same rule for japicmp and Javadoc. */
     private static final Pattern INTERNAL =
-            Pattern.compile("io\\.leasehold\\.(cli|(\\w+\\.)*internal)\\.|\\.hc\\.leasehold\\.");
+            Pattern.compile("io\\.leasehold\\.(cli|(\\w+\\.)*internal)\\.|\\.(hc|apache5)\\.leasehold\\.");
 
     private static final Set<String> OF_EVERY_OBJECT = Set.of("equals", "hashCode", "toString");
 

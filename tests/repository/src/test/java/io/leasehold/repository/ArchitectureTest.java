@@ -79,7 +79,7 @@ class ArchitectureTest {
         ARROWS.put(SQL, List.of(ROOT));
         ARROWS.put(FENCING, List.of(INTERNAL, ROOT, SPI, SQL, MOVING_CLIENT));
         ARROWS.put(TESTING, List.of(INTERNAL, ROOT, SPI, CLIENT, RECORD_STORE));
-        ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING));
+        ARROWS.put(HISTORY, List.of(ROOT, SPI, CLIENT, FENCING, RECORD_JSON));
         ARROWS.put(RECORD_STORE, List.of(INTERNAL, ROOT, SPI));
         ARROWS.put(MANIFEST, List.of(ROOT, SPI));
         ARROWS.put(LOCAL, List.of(ROOT, SPI, RECORD_STORE));
@@ -150,6 +150,7 @@ class ArchitectureTest {
     private static final JavaClasses OURS = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .withImportOption(location -> !location.contains("/io/leasehold/servers/")) // only tests use it
+            .withImportOption(location -> !location.contains("/io/leasehold/internal/caffeine/")) // relocated
             // these integrations are here only for the examples of the manual
             .withImportOption(location -> Stream.of("spring/boot", "micrometer", "shedlock")
                     .noneMatch(name -> location.contains("/io/leasehold/" + name + "/")))
@@ -275,19 +276,19 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyRecordsTheHistoryTheStatusOfMembersKubernetesTheKitAndTheCommandLineAreJson() {
+    void onlyRecordsTheHistoryAndTheCommandLineUseJacksonAndOnlyTheCommandLineMapsObjects() {
         check(noClasses()
                 .that()
-                .resideOutsideOfPackages(
-                        andBelow(RECORD_JSON),
-                        andBelow(HISTORY),
-                        andBelow(RAFT_MEMBER),
-                        andBelow(KUBERNETES),
-                        andBelow(TCK),
-                        andBelow(CLI))
+                .resideOutsideOfPackages(andBelow(RECORD_JSON), andBelow(HISTORY), andBelow(CLI))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("com.fasterxml.jackson.."));
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackage(andBelow(CLI))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("..jackson.databind..", "..jackson.annotation.."));
     }
 
     @Test
@@ -315,6 +316,16 @@ class ArchitectureTest {
                         "org.jspecify..",
                         "com.google.errorprone.annotations..",
                         andBelow(ROOT)));
+    }
+
+    @Test
+    void onlyOneClassNamesCaffeine() {
+        check(noClasses()
+                .that()
+                .doNotHaveFullyQualifiedName(INTERNAL + ".Caches")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("..caffeine.."));
     }
 
     @Test

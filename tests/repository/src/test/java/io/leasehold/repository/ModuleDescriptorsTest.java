@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The build compiles on the class path, so the compiler does not notice a library that a {@code module-info.java} lacks. */
 class ModuleDescriptorsTest {
 
-    /** Only the compiler reads the annotations in these packages. */
-    private static final String NOT_NEEDED = "(org\\.jspecify|com\\.google\\.errorprone)\\..*";
+    /** Only the compiler reads these annotations, and Caffeine is relocated into the module that imports it. */
+    private static final String NOT_NEEDED = "(org\\.jspecify|com\\.google\\.errorprone|com\\.github\\.benmanes)\\..*";
 
     private static final List<ModuleDescriptor> LIBRARIES = Stream.of(
                     System.getProperty("java.class.path").split(File.pathSeparator))

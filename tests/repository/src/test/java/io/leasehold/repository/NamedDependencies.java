@@ -77,6 +77,9 @@ final class NamedDependencies {
                 .orElseThrow()
                 .getTextContent();
         List<Dependency> brings = new ArrayList<>(broughtBy(pom));
+        if (Files.isDirectory(entry)) {
+            brings.addAll(relocatedBy(pom));
+        }
         if (file.toString().endsWith(".pom")) {
             int depth = group.split("\\.").length + 3; // the artifact, the version and the file
             Path repository = file.getRoot().resolve(file.subpath(0, file.getNameCount() - depth));
@@ -120,6 +123,16 @@ final class NamedDependencies {
                                 .flatMap(exclusions -> children(exclusions, "exclusion"))
                                 .map(exclusion -> text(exclusion, "artifactId"))
                                 .toList()))
+                .toList();
+    }
+
+    /** What the jar of a module would contain. A build that makes no jars has only the directory with the module's own classes. */
+    private static List<Dependency> relocatedBy(Element pom) {
+        boolean relocates = pom.getElementsByTagName("relocation").getLength() > 0;
+        return children(pom, "dependencies")
+                .flatMap(dependencies -> children(dependencies, "dependency"))
+                .filter(dependency -> relocates && text(dependency, "optional").equals("true"))
+                .map(dependency -> new Dependency(text(dependency, "artifactId"), List.of()))
                 .toList();
     }
 

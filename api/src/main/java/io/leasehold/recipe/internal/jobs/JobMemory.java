@@ -1,8 +1,7 @@
 package io.leasehold.recipe.internal.jobs;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.leasehold.LeaseClient;
+import io.leasehold.internal.Caches;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
@@ -15,28 +14,19 @@ public final class JobMemory {
 
     private static final int MAX_ENTRIES = 10_000;
 
-    private static final Cache<LeaseClient, JobMemory> OF_CLIENT =
-            Caffeine.newBuilder().weakKeys().executor(Runnable::run).build();
+    private static final Map<LeaseClient, JobMemory> OF_CLIENT = Caches.withWeakKeys();
 
     /** The calls that may have noted a run, but gave no lease to the application. The value is the generation that they had read, or 0. */
-    private final Map<String, Long> neverBegun = boundedMap();
+    private final Map<String, Long> neverBegun = Caches.bounded(MAX_ENTRIES);
 
-    private final Map<String, Instant> lastCalls = boundedMap();
+    private final Map<String, Instant> lastCalls = Caches.bounded(MAX_ENTRIES);
 
     private final AtomicReference<CompletableFuture<Void>> nextStop = new AtomicReference<>(new CompletableFuture<>());
 
     private JobMemory() {}
 
     public static JobMemory of(LeaseClient client) {
-        return Objects.requireNonNull(OF_CLIENT.get(client, unused -> new JobMemory()));
-    }
-
-    private static <V> Map<String, V> boundedMap() {
-        return Caffeine.newBuilder()
-                .maximumSize(MAX_ENTRIES)
-                .executor(Runnable::run)
-                .<String, V>build()
-                .asMap();
+        return OF_CLIENT.computeIfAbsent(client, _ -> new JobMemory());
     }
 
     /** Ends the {@link OutageRepeats} that are under way. A framework calls this when it begins to stop, because it waits for its jobs before it closes the client. */

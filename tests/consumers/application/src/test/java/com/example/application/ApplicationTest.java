@@ -32,7 +32,7 @@ class ApplicationTest extends LeaseProviderTck {
     private static final String MODULES = "jdbc|kubernetes|local|redis";
 
     /** The jars that the module {@code io.leasehold} needs. */
-    private static final String API = "(leasehold-api|caffeine|jspecify|slf4j-api)-.*";
+    private static final String API = "(leasehold-api|jspecify|slf4j-api)-.*";
 
     @TempDir
     static Path directory;
