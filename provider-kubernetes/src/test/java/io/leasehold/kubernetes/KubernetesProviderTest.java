@@ -354,7 +354,8 @@ class KubernetesProviderTest {
 
         String schema = Files.readString(Path.of("deploy", "flow-schema.yaml"));
         cluster.create(
-                flowControl + "flowschemas", new Json(new YAMLMapper().readValue(schema.replace("default", namespace.name), Object.class)));
+                flowControl + "flowschemas",
+                new Json(new YAMLMapper().readValue(schema.replace("default", namespace.name), Object.class)));
 
         await().atMost(LONG).until(level, elections::equals);
     }
