@@ -2,7 +2,7 @@
 # Builds projects that have nothing but our published artifacts, which they take from target/repository.
 
 step_consumers() {
-  local bom version status=0
+  local status=0
   rm -rf tests/consumers/*/target tests/consumers/*/*/target examples/{third-party-provider,quarkus,micronaut}/target target/repository
   fetch_java_servers
   maven -B -q -ntp -Dquick deploy -Dmaven.install.skip=true "-DaltDeploymentRepository=checkout::file://${root:?}/target/repository"
@@ -13,20 +13,22 @@ step_consumers() {
   same_versions || status=$?
   consumer tests/consumers/application -P leasehold-bom -DskipTests || status=$?
   same_class_paths || status=$?
-  for bom in spring-boot-3 spring-boot-4; do
-    consumer tests/consumers/application -P "$bom" || status=$?
-  done
+  consumer tests/consumers/application -P spring-boot-4 || status=$?
   consumer tests/consumers/application -P class-paths -pl class-paths || status=$?
-  for version in 3.5.16 4.2.1; do
-    consumer tests/consumers/spring-boot "-Dspring-boot.version=$version" || status=$?
-    consumer tests/consumers/spring-jpa "-Dspring-boot.version=$version" || status=$?
-    consumer tests/consumers/spring-kotlin "-Dspring-boot.version=$version" || status=$?
-  done
-  consumer tests/consumers/newest-spring "-Dspring-boot.version=$version" || status=$?
+  consumer tests/consumers/spring-boot || status=$?
+  consumer tests/consumers/spring-boot -Dspring-boot.version=4.0.11 || status=$?
+  consumer tests/consumers/spring-jpa || status=$?
+  consumer tests/consumers/spring-kotlin || status=$?
+  consumer tests/consumers/junit-5 || status=$?
   consumer examples/quarkus || status=$?
   consumer examples/micronaut || status=$?
   consumer tests/consumers/scheduled-jobs || status=$?
   consumer tests/consumers/quarkus-shop || status=$?
+  rm -rf examples/micronaut/target
+  consumer examples/micronaut -Dmicronaut.version=4.10.8 || status=$?
+  consumer tests/consumers/scheduled-jobs || status=$?
+  echo "verify: the pool of Quarkus 3.33"
+  maven_test -pl provider-jdbc -am -Dtest=StalledPoolTest -DexcludedGroups=slow -Dagroal.version=3.0.1 || status=$?
   return "$status"
 }
 

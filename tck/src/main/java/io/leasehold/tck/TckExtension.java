@@ -1,5 +1,7 @@
 package io.leasehold.tck;
 
+import static java.util.Objects.requireNonNull;
+
 import io.leasehold.tck.LeaseRule.Side;
 import io.leasehold.tck.TckReport.Outcome;
 import io.leasehold.tck.internal.harness.NotDeclared;
@@ -9,7 +11,9 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -39,11 +43,7 @@ final class TckExtension
                 && context.getConfigurationParameter(ParallelRun.ENABLED, Boolean::parseBoolean)
                         .orElse(false)) {
             TckReport report = report(context);
-            parallelRuns(context)
-                    .getOrComputeIfAbsent(
-                            context.getRequiredTestClass(),
-                            type -> new ParallelRun(tck.newLanes(), report),
-                            ParallelRun.class)
+            stored(context, ParallelRun.class, () -> new ParallelRun(tck.newLanes(), report))
                     .begin(context, tck);
         }
         List<String> broken = report(context).brokenStoreRules();
@@ -109,8 +109,8 @@ final class TckExtension
     }
 
     @Override
-    public void testAborted(ExtensionContext context, Throwable cause) {
-        addAborted(context, cause);
+    public void testAborted(ExtensionContext context, @Nullable Throwable cause) {
+        addAborted(context, requireNonNull(cause));
         end(context);
     }
 
@@ -121,7 +121,8 @@ final class TckExtension
 
     /** What the TCK finds after a test counts against the rule that it is about, and not against the rule of the test. */
     @Override
-    public void testFailed(ExtensionContext context, Throwable cause) {
+    public void testFailed(ExtensionContext context, @Nullable Throwable cause) {
+        requireNonNull(cause);
         if (!(cause instanceof Kit.Violation)) {
             add(context, Outcome.FAILED, message(cause));
         } else {
@@ -164,18 +165,26 @@ final class TckExtension
     }
 
     private static TckReport report(ExtensionContext context) {
-        Class<?> type = context.getRequiredTestClass();
-        return context.getRoot()
-                .getStore(Namespace.create(TckExtension.class))
-                .getOrComputeIfAbsent(type, made -> new TckReport(type.getName()), TckReport.class);
+        return stored(
+                context,
+                TckReport.class,
+                () -> new TckReport(context.getRequiredTestClass().getName()));
+    }
+
+    /** Returns the one object of this type that belongs to the test class, and makes it on the first call. */
+    @SuppressWarnings("deprecation") // JUnit 5 lacks computeIfAbsent, and a provider may stay on it
+    private static <T> T stored(ExtensionContext context, Class<T> type, Supplier<T> maker) {
+        return requireNonNull(
+                storeOf(context, type).getOrComputeIfAbsent(context.getRequiredTestClass(), _ -> maker.get(), type));
     }
 
     private static Optional<ParallelRun> parallelRun(ExtensionContext context) {
-        return Optional.ofNullable(parallelRuns(context).get(context.getRequiredTestClass(), ParallelRun.class));
+        return Optional.ofNullable(
+                storeOf(context, ParallelRun.class).get(context.getRequiredTestClass(), ParallelRun.class));
     }
 
-    private static ExtensionContext.Store parallelRuns(ExtensionContext context) {
-        return context.getRoot().getStore(Namespace.create(ParallelRun.class));
+    private static ExtensionContext.Store storeOf(ExtensionContext context, Class<?> type) {
+        return context.getRoot().getStore(Namespace.create(type));
     }
 
     private static Optional<LeaseRule> rule(ExtensionContext context) {

@@ -48,7 +48,11 @@ class BoundedKeysTest {
     void observationsAreBoundedToo() throws InterruptedException {
         SimpleMeterRegistry meters = new SimpleMeterRegistry();
         ObservationRegistry observations = ObservationRegistry.create();
-        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+        observations
+                .observationConfig()
+                .observationHandler(DefaultMeterObservationHandler.builder(meters)
+                        .includeActiveObservationLongTaskTimer(true)
+                        .build());
         try (TestLeases leases = TestLeases.open()) {
             LeaseClient client = new ObservedLeaseClient(leases.client(), observations);
             for (int i = 0; i < 300; i++) {

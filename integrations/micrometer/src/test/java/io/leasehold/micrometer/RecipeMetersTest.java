@@ -46,7 +46,11 @@ class RecipeMetersTest {
     void aThousandPartitionsAreOneSeriesAndTakeNoNameFromOtherKeys() throws Exception {
         new LeaseholdMetrics(leases.client()).bindTo(registry);
         ObservationRegistry observations = ObservationRegistry.create();
-        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(registry));
+        observations
+                .observationConfig()
+                .observationHandler(DefaultMeterObservationHandler.builder(registry)
+                        .includeActiveObservationLongTaskTimer(true)
+                        .build());
         LeaseClient observed = new ObservedLeaseClient(leases.client(), observations);
 
         Partitions outbox = Partitions.start(observed, LeaseSpec.of("outbox"), 1_000, new Idle());

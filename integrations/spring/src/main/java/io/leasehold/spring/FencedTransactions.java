@@ -116,7 +116,7 @@ public final class FencedTransactions extends AbstractBeanFactoryAwareAdvisingPo
 
     /** A transaction-aware proxy gives connections on which somebody else commits, so the data source behind it has to do the work. */
     @Override
-    public @Nullable Object postProcessAfterInitialization(Object bean, String beanName) {
+    public Object postProcessAfterInitialization(Object bean, String beanName) {
         Object advised = super.postProcessAfterInitialization(bean, beanName);
         if (!(advised instanceof DataSource source) || advised instanceof TransactionAwareDataSourceProxy) {
             return advised;

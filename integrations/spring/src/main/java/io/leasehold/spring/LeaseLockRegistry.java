@@ -16,7 +16,7 @@ import org.springframework.integration.support.locks.LockRegistry;
  * Locks of all instances for Spring Integration: for aggregators, resequencers and the leaders of its own. A lock that a thread has can be locked by it
  * again.
  */
-public final class LeaseLockRegistry implements LockRegistry {
+public final class LeaseLockRegistry implements LockRegistry<Lock> {
 
     private final Function<String, Lock> locks;
 

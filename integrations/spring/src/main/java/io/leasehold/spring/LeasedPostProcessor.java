@@ -195,7 +195,7 @@ public final class LeasedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
      * @throws IllegalStateException if Spring cannot run one of them under a lease
      */
     @Override
-    public @Nullable Object postProcessAfterInitialization(Object bean, String beanName) {
+    public Object postProcessAfterInitialization(Object bean, String beanName) {
         Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
         for (LeasedMethod method : methodsOf(type)) {
             admission.register(beanName, method);

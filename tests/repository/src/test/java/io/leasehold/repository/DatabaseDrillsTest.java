@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.autoconfigure.data.mongo.MongoDataAutoConfiguration;
-import org.springframework.boot.autoconfigure.mongo.MongoAutoConfiguration;
-import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
+import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
@@ -163,8 +163,8 @@ class DatabaseDrillsTest {
                 public Object read() { return bean(MongoTemplate.class).getCollection("shipments").countDocuments(); }
                 """.formatted(PageCode.inline("fence-mongodb", "@Transactional")))
                 .with(start);
-        var properties = Map.of("spring.data.mongodb.uri", mongoUri(), "spring.data.mongodb.database", database);
-        var boot = AutoConfigurations.of(MongoAutoConfiguration.class, MongoDataAutoConfiguration.class);
+        var properties = Map.of("spring.mongodb.uri", mongoUri(), "spring.mongodb.database", database);
+        var boot = AutoConfigurations.of(MongoAutoConfiguration.class, DataMongoAutoConfiguration.class);
         new Drill(code, directory, properties, boot, others).runFencedWrites();
     }
 

@@ -35,7 +35,7 @@ record PageCode(String source) {
             java.nio.file java.time java.util java.util.concurrent
             io.leasehold io.leasehold.fencing io.leasehold.recipe io.leasehold.repository io.leasehold.spring
             org.springframework.boot org.springframework.boot.autoconfigure
-            org.springframework.boot.autoconfigure.jms org.springframework.boot.jms org.springframework.context
+            org.springframework.boot.jms.autoconfigure org.springframework.boot.jms org.springframework.context
             org.springframework.context.annotation org.springframework.data.mongodb org.springframework.http
             org.springframework.jms.annotation org.springframework.jms.config org.springframework.kafka.annotation
             org.springframework.kafka.config org.springframework.stereotype org.springframework.transaction.annotation

@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.autoconfigure.amqp.RabbitAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration;
+import org.springframework.boot.rabbitmq.autoconfigure.RabbitAutoConfiguration;
 
 /**
  * Drills the how-to on message listeners on a real RabbitMQ, with Spring Boot's containers. A container counts its shutdown timeout in real time, so
@@ -167,7 +167,7 @@ class RabbitDrillsTest {
         String ownFactory = """
                 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
                 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
-                import org.springframework.boot.autoconfigure.amqp.SimpleRabbitListenerContainerFactoryConfigurer;
+                import org.springframework.boot.rabbitmq.autoconfigure.SimpleRabbitListenerContainerFactoryConfigurer;
                 @Configuration
                 class Own {
                     @Bean

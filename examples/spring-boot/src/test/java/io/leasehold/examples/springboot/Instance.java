@@ -20,7 +20,7 @@ final class Instance implements AutoCloseable {
 
     /** The tests have a driver on their class path, and not every application a database. */
     static final String WITHOUT_DATABASE =
-            "--spring.autoconfigure.exclude=org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration";
+            "--spring.autoconfigure.exclude=org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration";
 
     private final Process process;
     private final PrintStream log;

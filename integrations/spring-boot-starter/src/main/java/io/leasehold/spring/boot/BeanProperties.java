@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.BeanWrapperImpl;
 
-/** Reads the properties of objects whose classes the starter cannot name: pools, and what has another package in each version of Spring Boot. */
+/** Reads the properties of pools, whose classes the starter cannot name. */
 final class BeanProperties {
 
     private BeanProperties() {}

@@ -3,6 +3,7 @@ package io.leasehold.spring.boot;
 import io.leasehold.Durations;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -29,8 +30,8 @@ final class DurationBinding extends AbstractBindHandler {
     }
 
     @Override
-    public Object onFailure(ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
-            throws Exception {
+    public @Nullable Object onFailure(
+            ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
         if (OURS.isAncestorOf(name)
                 && target.getType().toClass() == Duration.class
                 && error instanceof ConversionFailedException failed

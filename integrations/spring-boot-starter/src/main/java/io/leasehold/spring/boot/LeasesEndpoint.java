@@ -98,7 +98,8 @@ final class LeasesEndpoint {
         try {
             return client.admin();
         } catch (UnsupportedOperationException e) {
-            throw new InvalidEndpointRequestException(e.getMessage(), e.getMessage(), e);
+            String reason = String.valueOf(e.getMessage());
+            throw new InvalidEndpointRequestException(reason, reason, e);
         }
     }
 

@@ -1,7 +1,6 @@
 package io.leasehold.spring.boot;
 
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
@@ -22,13 +21,9 @@ final class StarterHints implements RuntimeHintsRegistrar {
 
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
-        Stream<String> redis = ApplicationRedis.DETAILS.stream()
-                .flatMap(details -> Stream.of("", "$Standalone", "$Sentinel", "$Cluster", "$Node")
-                        .map(details::concat));
-        Stream.concat(DATA_SOURCES.stream(), redis)
-                .forEach(type -> hints.reflection()
-                        .registerTypeIfPresent(
-                                loader, type, MemberCategory.INVOKE_PUBLIC_METHODS, MemberCategory.DECLARED_FIELDS));
+        DATA_SOURCES.forEach(
+                type -> hints.reflection().registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
+        hints.reflection().registerTypeIfPresent(loader, StoreChoice.REDIS_DETAILS);
         hints.reflection().registerType(LeaseholdProperties.class, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
 }

@@ -26,9 +26,13 @@ import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /** Opens the client on the store that the application has chosen, and refuses a choice that can never work. */
 record StoreChoice(LeaseholdProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+
+    /** {@link ApplicationRedis} cannot be loaded without this class. */
+    static final String REDIS_DETAILS = "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails";
 
     LeaseClient open(LeaseClient.Builder builder) {
         Optional<ProviderOpener> opener = Optional.ofNullable(
@@ -144,7 +148,7 @@ record StoreChoice(LeaseholdProperties properties, Environment environment, Conf
 
             source = () -> ProviderSettings.from(uri);
         } else if (properties.useSpringRedis()) {
-            ApplicationRedis redis = new ApplicationRedis(beans, environment);
+            ApplicationRedis redis = applicationRedis();
             source = () -> redis.settings(overridden);
             bundle = bundle.or(
                     () -> redis.sslBundle().map(first -> () -> redis.sslBundle().orElse(first)));
@@ -154,6 +158,16 @@ record StoreChoice(LeaseholdProperties properties, Environment environment, Conf
                     .orElseThrow(this::noStore);
         }
         return complete(source, "settings", properties.settings(), bundle);
+    }
+
+    private ApplicationRedis applicationRedis() {
+        Optional<ApplicationRedis> redis = ClassUtils.isPresent(REDIS_DETAILS, beans.getBeanClassLoader())
+                ? ApplicationRedis.find(beans, environment)
+                : Optional.empty();
+        return redis.orElseThrow(
+                () -> new LeaseSetupException(
+                        "leasehold.use-spring-redis is true, but Spring Boot has not configured Redis",
+                        "Add spring-boot-starter-data-redis of Spring Boot 4, or set leasehold.uri=redis://HOST:PORT instead."));
     }
 
     private LeaseSetupException noStore() {

@@ -11,15 +11,18 @@ import io.leasehold.tck.Certificates;
 import io.leasehold.tck.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration;
-import org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
+import org.springframework.boot.ssl.NoSuchSslBundleException;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.data.redis.core.StringRedisTemplate;
@@ -33,7 +36,7 @@ class ApplicationRedisTest {
 
     private final ApplicationContextRunner application = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(
-                    LeaseholdAutoConfiguration.class, RedisAutoConfiguration.class, SslAutoConfiguration.class))
+                    LeaseholdAutoConfiguration.class, DataRedisAutoConfiguration.class, SslAutoConfiguration.class))
             .withPropertyValues(
                     "leasehold.use-spring-redis=true",
                     "spring.data.redis.client-type=jedis",
@@ -138,7 +141,7 @@ class ApplicationRedisTest {
                 Jedis admin = new Jedis("127.0.0.1", server.port())) {
             admin.configSet("requirepass", password.get());
             admin.auth(password.get());
-            RedisConnectionDetails details = new RedisConnectionDetails() {
+            DataRedisConnectionDetails details = new DataRedisConnectionDetails() {
                 @Override
                 public String getPassword() {
                     return password.get();
@@ -151,7 +154,7 @@ class ApplicationRedisTest {
             };
             application
                     .withPropertyValues("spring.data.redis.port=" + ServerProcess.freePort())
-                    .withBean(RedisConnectionDetails.class, () -> details)
+                    .withBean(DataRedisConnectionDetails.class, () -> details)
                     .run(context -> {
                         requireLeaseInItsRedis(context);
                         password.set("second");
@@ -164,6 +167,29 @@ class ApplicationRedisTest {
                                 .close();
                         assertThat(admin.keys("*later*")).isNotEmpty();
                     });
+        }
+    }
+
+    @Test
+    void aBundleThatDoesNotExistStopsTheStart() {
+        application
+                .withPropertyValues(
+                        "spring.data.redis.port=" + ServerProcess.freePort(), "spring.data.redis.ssl.bundle=misspelt")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("'leaseClient'")
+                        .hasRootCauseInstanceOf(NoSuchSslBundleException.class));
+    }
+
+    @Test
+    void withoutSpringBootsRedisTheErrorNamesItsStarter() {
+        ApplicationContextRunner unconfigured = new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class))
+                .withPropertyValues("leasehold.use-spring-redis=true");
+        for (ApplicationContextRunner each : List.of(
+                unconfigured, application.withClassLoader(new FilteredClassLoader(DataRedisConnectionDetails.class)))) {
+            each.run(context ->
+                    assertThat(context).getFailure().hasStackTraceContaining("Add spring-boot-starter-data-redis"));
         }
     }
 

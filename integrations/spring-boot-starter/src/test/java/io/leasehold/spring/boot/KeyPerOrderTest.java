@@ -45,7 +45,11 @@ class KeyPerOrderTest {
     void ordersShareTheirMetersUnlessThatIsSwitchedOff(String property, String tag) {
         SimpleMeterRegistry meters = new SimpleMeterRegistry();
         ObservationRegistry observations = ObservationRegistry.create();
-        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+        observations
+                .observationConfig()
+                .observationHandler(DefaultMeterObservationHandler.builder(meters)
+                        .includeActiveObservationLongTaskTimer(true)
+                        .build());
         application
                 .withBean(ObservationRegistry.class, () -> observations)
                 .withPropertyValues("leasehold.uri=local:" + UUID.randomUUID(), property)

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.autoconfigure.mongo.MongoAutoConfiguration;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 
@@ -55,10 +55,10 @@ class MongoAndAzureTest {
             String uri = server.uri() + "?collection=locks";
             ApplicationContextRunner withMongo = application
                     .withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class))
-                    .withPropertyValues("spring.data.mongodb.uri=" + server.uri() + "?retryWrites=true&w=0");
+                    .withPropertyValues("spring.mongodb.uri=" + server.uri() + "?retryWrites=true&w=0");
             assertKeepsOthersOut(
                     withMongo.withPropertyValues(
-                            "leasehold.uri=${spring.data.mongodb.uri}", "leasehold.settings.collection=locks"),
+                            "leasehold.uri=${spring.mongodb.uri}", "leasehold.settings.collection=locks"),
                     uri);
             assertKeepsOthersOut(withMongo.withUserConfiguration(OwnClient.class), uri);
         }

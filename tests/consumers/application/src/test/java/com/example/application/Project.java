@@ -94,7 +94,7 @@ record Project(String name, List<String> boms, List<String> dependencies, String
         return """
                   <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
                   <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
-                  <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
+                  <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
                   <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version><configuration><forceCreation>true</forceCreation></configuration></plugin>
                   <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version>
                     <executions><execution><goals><goal>shade</goal></goals></execution></executions>

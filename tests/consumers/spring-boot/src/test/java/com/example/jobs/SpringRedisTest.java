@@ -13,7 +13,7 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 
-/** Spring Boot 3 and 4 describe the application's Redis with different classes. */
+/** The starter is compiled against the newest Spring Boot's description of the application's Redis, and must fit the oldest too. */
 class SpringRedisTest {
 
     @Test

@@ -73,7 +73,7 @@ public final class HealthServer extends SimpleChannelInboundHandler<FullHttpRequ
      * @param metrics numbers in the text format of Prometheus
      * @throws IOException naming the address if it cannot be bound
      */
-    @SuppressWarnings("deprecation") // what replaces NioEventLoopGroup is not in Netty 4.1, which Spring Boot 3 brings
+    @SuppressWarnings("deprecation") // what replaces NioEventLoopGroup is not in Netty 4.1, which Quarkus 3 brings
     public HealthServer(InetSocketAddress address, Status status, Supplier<String> metrics) throws IOException {
         this.status = status;
         this.metrics = metrics;
