@@ -2,7 +2,6 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.leasehold.LeaseClient;
 import jakarta.annotation.security.RolesAllowed;
@@ -209,9 +208,6 @@ class RoleChecksTest {
 
     @Test
     void theOneInterceptorOfGlobalMethodSecurityIsJudgedByTheAnnotations() throws Exception {
-        assumeTrue(
-                ClassUtils.isPresent("org.springframework.security.access.AccessDecisionManager", null),
-                "Spring Security 7 has it in a module of its own");
         start(OneInterceptor.class);
         assertThat(asksForTheKey("secured")).isFalse();
         assertThat(asksForTheKey("roles")).isFalse();

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -18,7 +19,7 @@ import org.springframework.context.annotation.ConfigurationClassPostProcessor;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.core.type.classreading.CachingMetadataReaderFactory;
 
-/** Checks that no bean of a document makes one of Spring Boot's back off. It evaluates all auto-configurations of the class path, and creates no bean. */
+/** Checks that no bean of a document makes one of Spring Boot's back off. It evaluates all auto-configurations of the class path, and creates no bean of the application. */
 class ShownBeansTest {
 
     /** Micronaut has a {@code @Bean} too, inside a {@code @Factory}. */
@@ -93,6 +94,9 @@ class ShownBeansTest {
         ConfigurationClassPostProcessor configurations = new ConfigurationClassPostProcessor();
         configurations.setMetadataReaderFactory(CLASS_FILES);
         configurations.postProcessBeanDefinitionRegistry(beans);
+        // Spring Boot registers its default for proxies in this later step
+        beans.getBean("forceAutoProxyCreatorToUseClassProxying", BeanFactoryPostProcessor.class)
+                .postProcessBeanFactory(beans);
         return Stream.of(beans.getBeanDefinitionNames())
                 .map(name -> name + " of " + beans.getBeanDefinition(name).getFactoryBeanName())
                 .toList();

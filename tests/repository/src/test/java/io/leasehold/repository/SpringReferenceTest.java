@@ -48,7 +48,7 @@ class SpringReferenceTest {
         for (String type : inAllOf(STARTER, "@ConfigurationProperties\\(\"leasehold\"\\)\\s+[a-z ]+(\\w+)")) {
             addProperties("leasehold.", type, MainSources.code(STARTER, type), properties);
         }
-        inAllOf(STARTER, "\"(management\\.[a-z.]*leasehold[a-z.]*)\"").forEach(name -> properties.put(name, "`true`"));
+        inAllOf(STARTER, "@ConditionalOnEnabledHealthIndicator\\(\"(\\w+)\"").forEach(name -> properties.put("management.health." + name + ".enabled", "`true`"));
         statesDefaults(ManualTable.first(PAGE, "property"), properties);
     }
 

@@ -56,6 +56,12 @@ class AotTest {
                 application.getName());
     }
 
+    /** Returns the generated hints without blanks and escapes, and with single quotes. */
+    private String hints() throws Exception {
+        Path file = directory.resolve("resources/META-INF/native-image/example/shop/reachability-metadata.json");
+        return Files.readString(file).replaceAll("[\\s\\\\]", "").replace('"', '\'');
+    }
+
     @Test
     void proxiesAndHintsAreGenerated() throws Exception {
         String output = processAndStartWithFencing(AotApplication.class, true);
@@ -66,20 +72,16 @@ class AotTest {
                 .allSatisfy(line -> assertThat(directory.resolve(
                                 "classes/" + line.substring("proxy ".length()).replace('.', '/') + ".class"))
                         .exists());
-        Path hints = directory.resolve("resources/META-INF/native-image/example/shop");
-        assertThat(Files.readString(hints.resolve("resource-config.json")).replace("\\", ""))
-                .contains("io/leasehold/jdbc/");
-        assertThat(hints.resolve("proxy-config.json"))
-                .content()
-                .contains("java.sql.PreparedStatement", "javax.sql.DataSource");
+        assertThat(hints())
+                .contains("'glob':'io/leasehold/jdbc/")
+                .contains("'proxy':['java.sql.PreparedStatement'", "'proxy':['javax.sql.DataSource'");
         List<String> caches = Pattern.compile("caffeine\\.cache\\.[A-Z]{3,}\\b")
                 .matcher(Files.readString(directory.resolve("loaded")))
                 .results()
                 .map(found -> found.group())
                 .toList();
         assertThat(caches).isNotEmpty();
-        assertThat(hints.resolve("reflect-config.json"))
-                .content()
+        assertThat(hints())
                 .contains(caches)
                 .contains("taskDecorator");
     }
@@ -89,8 +91,7 @@ class AotTest {
     void anEntityFromBeforeTheLeaseOverwritesNothing() throws Exception {
         assertThat(processAndStartWithFencing(AotJpaApplication.class, true))
                 .contains("balance: 1", "Jobs.under would overwrite " + Bank.Account.class.getName());
-        assertThat(directory.resolve("resources/META-INF/native-image/example/shop/reflect-config.json"))
-                .content()
+        assertThat(hints())
                 .contains("org.hibernate.Version", "EntityManagerHolder", "datasource.ConnectionHolder");
     }
 
