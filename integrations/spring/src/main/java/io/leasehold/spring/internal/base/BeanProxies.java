@@ -6,6 +6,7 @@ import org.springframework.aop.framework.AopConfigException;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
 import org.springframework.core.NativeDetector;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.util.ClassUtils;
 
 /** Wraps one of the application's beans in a proxy that intercepts one method. */
@@ -18,7 +19,7 @@ public final class BeanProxies {
         if (!Modifier.isFinal(bean.getClass().getModifiers())) {
             try {
                 ProxyFactory factory = new ProxyFactory(bean);
-                factory.setProxyTargetClass(true);
+                extend(factory, bean.getClass());
                 return proxy(factory, bean, method, interceptor);
             } catch (AopConfigException | UnsupportedOperationException e) {
                 // such as a class with only private constructors, or one that AOT has not seen
@@ -39,12 +40,19 @@ public final class BeanProxies {
         ProxyFactory factory = new ProxyFactory();
         factory.setTargetClass(type);
         factory.setInterfaces(ClassUtils.getAllInterfacesForClass(type));
-        factory.setProxyTargetClass(true);
+        extend(factory, type);
         try {
             return factory.getProxyClass(type.getClassLoader());
         } catch (AopConfigException e) {
             return type;
         }
+    }
+
+    private static void extend(ProxyFactory factory, Class<?> type) {
+        factory.setProxyTargetClass(true);
+        // Turns off Spring's warning of each final method, which its own scheduler for virtual threads would set off. A
+        // DataSource keeps it.
+        factory.setOptimize(TaskScheduler.class.isAssignableFrom(type));
     }
 
     private static Object proxy(ProxyFactory factory, Object bean, String method, MethodInterceptor interceptor) {
