@@ -46,9 +46,14 @@ class UnknownHibernateTest {
                 addURL(Path.of(entry).toUri().toURL());
             }
             String name = "org.hibernate.Version";
-            byte[] code = ClassFile.of().build(ClassDesc.of(name), type -> type.withMethodBody(
-                    "getVersionString", MethodTypeDesc.of(ConstantDescs.CD_String), ClassFile.ACC_PUBLIC | ClassFile.ACC_STATIC,
-                    body -> body.loadConstant(version).areturn()));
+            byte[] code = ClassFile.of()
+                    .build(
+                            ClassDesc.of(name),
+                            type -> type.withMethodBody(
+                                    "getVersionString",
+                                    MethodTypeDesc.of(ConstantDescs.CD_String),
+                                    ClassFile.ACC_PUBLIC | ClassFile.ACC_STATIC,
+                                    body -> body.loadConstant(version).areturn()));
             defineClass(name, code, 0, code.length);
         }
     }

@@ -48,7 +48,8 @@ class SpringReferenceTest {
         for (String type : inAllOf(STARTER, "@ConfigurationProperties\\(\"leasehold\"\\)\\s+[a-z ]+(\\w+)")) {
             addProperties("leasehold.", type, MainSources.code(STARTER, type), properties);
         }
-        inAllOf(STARTER, "@ConditionalOnEnabledHealthIndicator\\(\"(\\w+)\"").forEach(name -> properties.put("management.health." + name + ".enabled", "`true`"));
+        inAllOf(STARTER, "@ConditionalOnEnabledHealthIndicator\\(\"(\\w+)\"")
+                .forEach(name -> properties.put("management.health." + name + ".enabled", "`true`"));
         statesDefaults(ManualTable.first(PAGE, "property"), properties);
     }
 

@@ -81,9 +81,7 @@ class AotTest {
                 .map(found -> found.group())
                 .toList();
         assertThat(caches).isNotEmpty();
-        assertThat(hints())
-                .contains(caches)
-                .contains("taskDecorator");
+        assertThat(hints()).contains(caches).contains("taskDecorator");
     }
 
     @Test
@@ -91,8 +89,7 @@ class AotTest {
     void anEntityFromBeforeTheLeaseOverwritesNothing() throws Exception {
         assertThat(processAndStartWithFencing(AotJpaApplication.class, true))
                 .contains("balance: 1", "Jobs.under would overwrite " + Bank.Account.class.getName());
-        assertThat(hints())
-                .contains("org.hibernate.Version", "EntityManagerHolder", "datasource.ConnectionHolder");
+        assertThat(hints()).contains("org.hibernate.Version", "EntityManagerHolder", "datasource.ConnectionHolder");
     }
 
     @Test
