@@ -2,6 +2,7 @@
 module io.leasehold {
     requires static transitive org.jspecify;
     requires static java.management;
+    requires static jdk.management;
     requires transitive java.sql;
     requires org.slf4j;
 

@@ -79,7 +79,9 @@ public final class CallbackWait {
     }
 
     private static boolean isStuck(Thread thread) {
-        return isInExit(thread.getStackTrace()) || waitsForEver(thread.threadId(), new HashSet<>());
+        return isInExit(thread.getStackTrace())
+                || waitsForEver(thread.threadId(), new HashSet<>())
+                || VirtualExit.blocks(thread);
     }
 
     private static boolean isInExit(StackTraceElement[] stack) {
@@ -114,7 +116,8 @@ public final class CallbackWait {
                     || waiter.getThreadState() == Thread.State.TIMED_WAITING) {
                 return Optional.empty();
             }
-            // The owner of a virtual thread's monitor is its carrier, which counts as waiting for that thread. A virtual
+            // The owner of a virtual thread's monitor is its carrier, which counts as waiting for that thread. A
+            // virtual
             // thread has no ThreadInfo.
             long id = waiter.getLockOwnerId();
             ThreadInfo owner = threads.getThreadInfo(id, FRAMES_OF_EXIT);

@@ -311,6 +311,7 @@ class ArchitectureTest {
                         "javax.sql..",
                         "javax.crypto.spec",
                         "javax.net.ssl..",
+                        "com.sun.management",
                         "com.github.benmanes.caffeine.cache..",
                         "org.slf4j..",
                         "org.jspecify..",
