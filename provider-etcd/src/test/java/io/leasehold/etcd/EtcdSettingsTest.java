@@ -47,6 +47,7 @@ class EtcdSettingsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             value = {
                 "etcd:|names no server",
                 "etcd://a/path|needs the form etcd://host:2379",

@@ -52,6 +52,7 @@ class KubernetesSettingsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             value = {
                 "kubernetes: | KUBERNETES_SERVICE_HOST is not set",
                 "kubernetes:jobs | kubectl proxy",

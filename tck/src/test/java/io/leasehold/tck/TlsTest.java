@@ -156,7 +156,7 @@ class TlsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             tls-ca=/ca.pem                                     | 'tls-ca' is given, but 'tls' is 'off'; needed: tls=on
             tls-verify=none                                    | 'tls-verify' is given, but 'tls' is 'off'; needed: tls=on
             tls=on&tls-cert=/c.pem                             | one is missing; needed: both or none
