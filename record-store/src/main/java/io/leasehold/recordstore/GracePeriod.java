@@ -138,8 +138,8 @@ final class GracePeriod implements GracePeriods {
             Optional<Known> known = learn(key, life, ttl, READ_TIMEOUT);
             return known.isPresent() ? known : learnPresent(key, ttl, READ_TIMEOUT);
         } catch (LeaseException e) {
-            return Optional.of(Optional.ofNullable(unnoted.get(Epoch.of(store.life(key))))
-                    .orElseThrow(() -> e));
+            return Optional.of(
+                    Optional.ofNullable(unnoted.get(Epoch.of(store.life(key)))).orElseThrow(() -> e));
         }
     }
 
