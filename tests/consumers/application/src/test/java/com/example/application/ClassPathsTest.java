@@ -29,6 +29,10 @@ class ClassPathsTest {
     private static final String QUARKUS = "io.quarkus:quarkus-bom:3.33.2";
     private static final String MICRONAUT = "io.micronaut.platform:micronaut-platform:4.10.8";
     private static final String MICRONAUT_5 = "io.micronaut.platform:micronaut-platform:5.2.11";
+
+    /** Replaces the SDK that Micronaut 5 names, of which some jars do not resolve. */
+    private static final String AWS_BOM = "software.amazon.awssdk:bom:2.59.7";
+
     private static final String NETTY_41 = "io.netty:netty-bom:4.1.137.Final";
     private static final String NETTY_42 = "io.netty:netty-bom:4.2.18.Final";
 
@@ -65,7 +69,7 @@ class ClassPathsTest {
                     .refusing("OwnJetcd", "jetcd 0.8.7", "Vert.x 4.5", "etcd:// URI"),
             app(Project.of("quarkus-own-jetcd", "etcd", JETCD_ON_VERTX_4).under(QUARKUS), "jetcd-core-0.8.5").with("OwnJetcd"),
             app(Project.of("micronaut", ALL).under(MICRONAUT), "netty-common-4.2", "mongodb-driver-sync-4.11").with("OwnLettuce", "OwnJetcd"),
-            app(Project.of("micronaut-5", ALL).under(MICRONAUT_5), "netty-common-4.2", "lettuce-core-7").with("OwnLettuce", "OwnJetcd"),
+            app(Project.of("micronaut-5", ALL).under(AWS_BOM, MICRONAUT_5), "netty-common-4.2", "lettuce-core-7").with("OwnLettuce", "OwnJetcd"),
             app(Project.of("slf4j-1", Stream.concat(Stream.of(SLF4J_1), Stream.of(ALL)).toArray(String[]::new)), "slf4j-api-1.7")
                     .with("OwnLettuce", "OwnJetcd"),
             app(Project.of("aws-first-redis", AWS, "redis"), "netty-common-4.1", "slf4j-api-1.7").with("OwnAws"),
