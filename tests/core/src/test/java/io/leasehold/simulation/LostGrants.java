@@ -61,6 +61,7 @@ final class LostGrants {
         LeaseRecord record = world.server.record(World.KEY);
         boolean wasHealthy = holder.lease.isHeld() && !world.progress.isDisturbed(holder.node);
         long before = world.counted("grants written back");
+        world.count("aimed failovers");
         Fault.restart(world, 0.01 * ttl, world.time.now() - holder.grantedAt + 4 * world.scenario.slowestRoundTrip);
         world.time.pass(0.35 * ttl);
         if (world.counted("grants written back") > before) {

@@ -239,7 +239,7 @@ final class World {
                 .mapToLong(Map.Entry::getValue)
                 .sum();
         long allowed = (scenario.variesSpecs ? 2 : 1) * counted("processes")
-                + faults * scenario.clients
+                + (faults + counted("aimed failovers")) * scenario.clients
                 + scenario.otherLeases / 500;
         int sessions = server.sessions().size();
         if (sessions > allowed) {
