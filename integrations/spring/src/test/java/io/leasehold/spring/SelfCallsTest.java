@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,9 +105,70 @@ class SelfCallsTest {
         }
     }
 
+    abstract static class Job implements Runnable {
+        @Override
+        public void run() {
+            List.of(1).forEach(each -> step());
+        }
+
+        private void step() {
+            pay();
+        }
+
+        protected abstract void pay();
+    }
+
+    abstract static class MiddleJob extends Job {}
+
+    static class FromSuperclass extends MiddleJob {
+        @Override
+        @Leased("order/1")
+        protected void pay() {
+            step();
+        }
+
+        private void step() {}
+    }
+
+    abstract static class Handler<T> implements Runnable {
+        @Override
+        public void run() {
+            pay(null);
+        }
+
+        abstract void pay(T order);
+    }
+
+    static class FromGenericSuperclass extends Handler<String> {
+        @Override
+        @Leased("order/1")
+        void pay(String order) {}
+    }
+
+    /** It is public and its superclass is not, so the compiler gives it a bridge for each method. */
+    public static class AllInherited extends Direct {}
+
+    static class WithRecord implements Runnable {
+        record Receipt(long order) {}
+
+        @Override
+        public void run() {
+            pay();
+        }
+
+        @Leased("order/1")
+        public Receipt pay() {
+            return new Receipt(1);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(
             classes = {
+                FromSuperclass.class,
+                FromGenericSuperclass.class,
+                AllInherited.class,
+                WithRecord.class,
                 Direct.class,
                 Helper.class,
                 Lambda.class,
@@ -333,6 +395,103 @@ class SelfCallsTest {
         }
     }
 
+    static class LeasedOverride extends Job {
+        @Override
+        @Leased("order/1")
+        public void run() {
+            super.run();
+        }
+
+        @Override
+        @Leased("order/1")
+        protected void pay() {
+            work();
+        }
+    }
+
+    static class ReplacedCaller extends Direct {
+        @Override
+        @Leased("order/#{1}")
+        public void run() {
+            work();
+        }
+    }
+
+    abstract static class ThroughProxy implements Runnable {
+        @Autowired
+        @Lazy
+        ThroughProxy self;
+
+        @Override
+        public void run() {
+            step();
+        }
+
+        private void step() {
+            self.pay();
+        }
+
+        public abstract void pay();
+    }
+
+    static class ProxyInSuperclass extends ThroughProxy {
+        @Override
+        @Leased("order/1")
+        public void pay() {
+            work();
+        }
+
+        @Leased("order/1")
+        public void payAgain() {
+            step();
+        }
+
+        private void step() {
+            pay();
+        }
+    }
+
+    static class NestedWithInterface extends Till implements LongConsumer {
+        private record Step(LongConsumer target) {
+            void run() {
+                target.accept(1);
+            }
+        }
+
+        @Override
+        @Leased("order/1")
+        public void run() {
+            new Step(this).run();
+        }
+
+        @Override
+        public void accept(long id) {
+            pay(id);
+        }
+    }
+
+    /** The superclass of a library calls the hook. */
+    abstract static class HookOfLibrary extends ThreadLocal<Long> implements Runnable {
+        @Override
+        @Leased("order/1")
+        public void run() {
+            Long unused = get();
+        }
+
+        @Override
+        protected Long initialValue() {
+            pay();
+            return 1L;
+        }
+
+        @Leased("order/1")
+        public void pay() {
+            work();
+        }
+    }
+
+    static class BelowLibrary extends HookOfLibrary {}
+
     @BeforeEach
     void forgetPayments() {
         KEYS.clear();
@@ -341,6 +500,11 @@ class SelfCallsTest {
     @ParameterizedTest
     @ValueSource(
             classes = {
+                LeasedOverride.class,
+                ReplacedCaller.class,
+                ProxyInSuperclass.class,
+                NestedWithInterface.class,
+                BelowLibrary.class,
                 SameKey.class,
                 SameKeyThroughHelper.class,
                 SameKeyThroughOpenHelper.class,

@@ -41,13 +41,17 @@ public final class SelfCalls {
         return calls.isCalled(method)
                 || leased.keySet().stream().anyMatch(calls::makesInnerClass)
                 || (leased.values().stream().anyMatch(each -> each.method().getDeclaringClass() != type)
-                        && isDeclaredIn(type.getSuperclass(), method));
+                        && isDeclaredInLibrary(type.getSuperclass(), method));
     }
 
-    private static boolean isDeclaredIn(@Nullable Class<?> type, String method) {
+    /** The calls of a library's superclass are unknown. Only the name counts, because an override of a generic method has other types. */
+    private static boolean isDeclaredInLibrary(@Nullable Class<?> type, String method) {
         return type != null
-                && (Stream.of(type.getDeclaredMethods()).map(CallGraph::nameOf).anyMatch(method::equals)
-                        || isDeclaredIn(type.getSuperclass(), method));
+                && ((CallGraph.isOfLibrary(type)
+                                && Stream.of(type.getDeclaredMethods())
+                                        .map(declared -> declared.getName() + "(")
+                                        .anyMatch(method::startsWith))
+                        || isDeclaredInLibrary(type.getSuperclass(), method));
     }
 
     private void follow(String entry, String caller, Set<String> seen) {
