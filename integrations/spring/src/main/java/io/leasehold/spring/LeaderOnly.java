@@ -17,6 +17,11 @@ import java.lang.annotation.Target;
  * {@code stop(Runnable)}, and has Spring's shutdown timeout to call back after that has returned. If it calls back in time but still says that it
  * is running, it also gets {@code stop()}.
  *
+ * <p>{@code start()} runs with the leadership as its {@link CurrentLease}, which follows its tasks into Spring's executors and fences their writes. For the
+ * bean's own threads and schedules, use {@link CurrentLease#propagate(Runnable)}.
+ *
+ * <p>A candidate keeps the JVM alive until its context is closed, also without a web server.
+ *
  * <p>A {@link LeadershipEvent} notifies the other beans of each change.
  */
 @Documented

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.LeaseAdmin.RevokeOrder;
 import io.leasehold.LeaseAdmin.Urgency;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseSpec;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.JdbcFencingGate;
+import io.leasehold.recipe.LeaseSet;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -135,6 +137,37 @@ class FencedTransactionsTest {
                     .join(); // in another process, it would have another thread
         } catch (InterruptedException e) {
             throw new AssertionError(e);
+        }
+    }
+
+    void transfer(LeaseClient leases, List<LeaseSpec> accounts, Duration maxWait, Runnable booking)
+            throws InterruptedException {
+        try (LeaseSet both = LeaseSet.acquire(leases, accounts, maxWait)) {
+            List<Runnable> leave =
+                    both.leases().stream().map(CurrentLease::enter).toList();
+            try {
+                booking.run(); // a @Transactional method of another bean
+            } finally {
+                leave.forEach(Runnable::run);
+            }
+        }
+    }
+
+    @Test
+    void theLeasesOfASetFenceTheThreadThatHasEnteredThem() throws InterruptedException {
+        List<LeaseSpec> keys = List.of(LeaseSpec.of("account/7"), LeaseSpec.of("orders"));
+        try (Instance one = instance(true);
+                Instance two = instance(true)) {
+            LeaseClient leases = one.bean(LeaseClient.class);
+            Orders orders = one.bean(Orders.class);
+            transfer(leases, keys, Duration.ZERO, () -> orders.add("in time"));
+            assertThatThrownBy(() -> transfer(leases, keys, Duration.ZERO, () -> {
+                replace(two);
+                orders.add("late");
+            }));
+            assertThat(refused).containsOnly("orders");
+            assertThat(orders.all()).containsExactly("in time", "successor");
+            assertThat(CurrentLease.find()).isEmpty();
         }
     }
 

@@ -127,7 +127,7 @@ class ArchitectureTest {
             base:
             """, SPRING + ".internal", """
             startup: method
-            leader: base
+            leader: scope base
             call: method reads scope base
             method: scope base
             reads: jdbc scope

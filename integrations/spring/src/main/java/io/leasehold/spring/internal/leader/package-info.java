@@ -1,7 +1,7 @@
 /**
  * Starts and stops the {@link io.leasehold.spring.LeaderOnly} beans of one leadership.
  *
- * <p>It may use {@code base} and the module's public types.
+ * <p>It may use {@code scope}, {@code base} and the module's public types.
  */
 @NullMarked
 package io.leasehold.spring.internal.leader;

@@ -49,7 +49,7 @@ public final class ExecutorLeases {
         AtomicBoolean hasWarned = new AtomicBoolean();
         return task -> {
             Runnable plain = own.decorate(task);
-            Runnable withLeases = isForLater(task) ? plain : CurrentLease.propagate(plain);
+            Runnable withLeases = isForLater(task) || isJmsConsumer(task) ? plain : CurrentLease.propagate(plain);
             if (withLeases.equals(plain) || ranksAlike(executor, plain, withLeases)) {
                 return withLeases;
             } else if (!hasWarned.getAndSet(true)) {
@@ -89,6 +89,13 @@ public final class ExecutorLeases {
         LOG.warn(
                 "leases do not follow tasks into the executor '{}', because its queue orders them by priority. To fence a task's writes, wrap the work inside it with CurrentLease.propagate",
                 name);
+    }
+
+    /** A container that stops only pauses these tasks, so they would bring the lease of one leadership into the next. */
+    private static boolean isJmsConsumer(Runnable task) {
+        return task.getClass()
+                .getName()
+                .startsWith("org.springframework.jms.listener.DefaultMessageListenerContainer$");
     }
 
     /** A schedule outlives the lease under which it was made. */
