@@ -17,9 +17,11 @@ module io.leasehold {
     exports io.leasehold.internal.shutdown;
     exports io.leasehold.internal.sql;
     exports io.leasehold.internal.text;
+    exports io.leasehold.recipe.internal;
     exports io.leasehold.recipe.internal.jobs;
 
     uses io.leasehold.LeaseClient.Builder;
+    uses io.leasehold.spi.ThreadLeases;
     uses io.leasehold.spi.WriteLeaseProviderFactory;
 
     provides io.leasehold.LeaseClient.Builder with

@@ -105,7 +105,12 @@ public interface Lease extends AutoCloseable {
      */
     void handOver(HolderId successor) throws InterruptedException;
 
-    /** As {@link #release()}, but never throws, logs what went wrong, and keeps the thread's interrupt flag. */
+    /**
+     * As {@link #release()}, but never throws, logs what went wrong, and keeps the thread's interrupt flag.
+     *
+     * <p>With {@code leasehold-spring}, a lease that is closed inside a Spring transaction ends at once, but its key stays taken until that transaction has
+     * ended, for five seconds at most. The same thread can acquire it again meanwhile. Permits and read-write leases do not wait.
+     */
     @Override
     void close();
 

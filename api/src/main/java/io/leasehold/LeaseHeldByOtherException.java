@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.internal.Internal;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -21,9 +22,23 @@ public final class LeaseHeldByOtherException extends LeaseException {
      * @param retryAfter how long the refusal holds at least while the holder sends no further heartbeat
      */
     public LeaseHeldByOtherException(LeaseRecord record, Duration retryAfter) {
-        super(describe(record, retryAfter));
+        this(describe(record, retryAfter), record, retryAfter);
+    }
+
+    private LeaseHeldByOtherException(String message, LeaseRecord record, Duration retryAfter) {
+        super(message);
         this.record = record;
         this.retryAfter = retryAfter;
+    }
+
+    /**
+     * Returns the same refusal, with a further sentence in its message. Not for applications.
+     *
+     * @hidden
+     */
+    @Internal
+    public LeaseHeldByOtherException withAdvice(String advice) {
+        return new LeaseHeldByOtherException(getMessage() + ". " + advice, record, retryAfter);
     }
 
     private static String describe(LeaseRecord record, Duration retryAfter) {

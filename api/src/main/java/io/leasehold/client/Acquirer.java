@@ -80,13 +80,40 @@ final class Acquirer {
     /** Tries once for a caller that does not wait. Null if somebody else has the key. */
     @Nullable
     HeldLease tryNow(PendingAcquire caller) throws InterruptedException {
-        return calls.run(() -> tryFor(caller, false));
+        return calls.run(() -> tryFor(caller, false, null));
     }
 
-    private @Nullable HeldLease tryFor(PendingAcquire caller, boolean waits) throws InterruptedException {
+    /**
+     * Replaces a lease that the caller's thread has closed in its open transaction. After a release, a waiter would get the key before the commit. Null if
+     * that is not possible; then the old lease is released, and the caller asks as any other.
+     */
+    @Nullable
+    HeldLease tryInPlaceOf(UncommittedKeys.Kept own, PendingAcquire caller) throws InterruptedException {
+        HeldLease closed = own.lease;
+        HeldLease next = null;
+        if (!provider.isLockService() && !closed.isFreed && !closed.holdLeft().isPositive()) {
+            try {
+                next = calls.run(
+                        () -> tryFor(caller, false, closed.guard.token().generation()));
+            } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
+                if (caller.timeLeft() <= 0) {
+                    throw e;
+                }
+            }
+        }
+        if (next == null) {
+            own.free();
+        } else {
+            own.replaced();
+        }
+        return next;
+    }
+
+    private @Nullable HeldLease tryFor(PendingAcquire caller, boolean waits, @Nullable Long ownGeneration)
+            throws InterruptedException {
         calls.requireNotClosed(); // again, now that close() waits for this call
         String key = caller.spec.key();
-        LeaseRecord toReclaim = null;
+        Long toReclaim = ownGeneration;
         LeaseRecord changed = null;
         for (int tries = 0; tries < ATTEMPTS && (tries == 0 || !caller.isOverdue()); tries++) {
             Attempt attempt = next(caller, toReclaim, waits && toReclaim == null);
@@ -127,7 +154,7 @@ final class Acquirer {
                             refuse(attempt, held, keepsPlace);
                             return null;
                         }
-                        toReclaim = changed;
+                        toReclaim = changed.generation();
                     }
                 }
             } catch (LeaseUnavailableException e) {
@@ -185,10 +212,10 @@ final class Acquirer {
     /**
      * The attempt to send now: the one that has a place in the queue of the record, or a new one.
      *
-     * @param toReclaim the attempt may replace the lease of this record, and no later one
+     * @param toReclaim the attempt may replace the lease of this generation, and no later one
      * @param queues whether the caller waits, so that the attempt may take a place
      */
-    private Attempt next(PendingAcquire caller, @Nullable LeaseRecord toReclaim, boolean queues) {
+    private Attempt next(PendingAcquire caller, @Nullable Long toReclaim, boolean queues) {
         LeaseSpec spec = caller.spec;
         long term = terms.termOf(spec); // the application's code: if it fails, the caller keeps its place
         Attempt inQueue = queues ? caller.place.getAndSet(null) : null;
@@ -203,7 +230,7 @@ final class Acquirer {
         AcquireRequest request = new AcquireRequest(
                 spec.key(),
                 leaseIds.get(),
-                toReclaim == null ? keys.seen(spec.key()).generation() : toReclaim.generation(),
+                toReclaim == null ? keys.seen(spec.key()).generation() : toReclaim,
                 caller.holder,
                 caller.timing.publishedTtl(),
                 term,
@@ -388,7 +415,7 @@ final class Acquirer {
     HeldLease tryInQueue(PendingAcquire caller) throws InterruptedException {
         return calls.run(() -> {
             try {
-                return tryFor(caller, true);
+                return tryFor(caller, true, null);
             } finally {
                 if (caller.result.isDone()) {
                     giveUpPlace(caller); // the caller went away during the request

@@ -16,6 +16,7 @@ import io.leasehold.client.LeasePhase.Ended;
 import io.leasehold.client.Piggyback.LocalTurns;
 import io.leasehold.client.ValidityClock.ValidityWindow;
 import io.leasehold.internal.EndOfLease;
+import io.leasehold.internal.KeptUntilCommit;
 import io.leasehold.internal.shutdown.Abandonable;
 import io.leasehold.internal.shutdown.ThreadBound;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
@@ -270,7 +271,7 @@ final class HeldLease {
     }
 
     /** The application's side of a lease. */
-    static final class Handle implements Lease, Abandonable, ThreadBound {
+    static final class Handle implements Lease, Abandonable, ThreadBound, KeptUntilCommit {
 
         private final HeldLease lease;
         private final Releaser releaser;
@@ -371,6 +372,11 @@ final class HeldLease {
         }
 
         @Override
+        public boolean isBoundTo(Thread thread) {
+            return thread.equals(lease.worker);
+        }
+
+        @Override
         public void release() throws InterruptedException {
             releaser.release(lease);
         }
@@ -389,7 +395,21 @@ final class HeldLease {
 
         @Override
         public void close() {
+            if (releaser.uncommitted.keep(lease)) {
+                bindTo(Thread.currentThread()); // a client that closes waits for this thread's commit
+            } else {
+                closeAtOnce();
+            }
+        }
+
+        @Override
+        public void closeAtOnce() {
             releaser.close(lease);
+        }
+
+        @Override
+        public CompletableFuture<Void> keyFreed() {
+            return lease.released;
         }
 
         /** Key, token and state. */

@@ -2,14 +2,13 @@ package io.leasehold.recipe;
 
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.DerivedKeyForm;
 import io.leasehold.internal.Internal;
 import io.leasehold.recipe.internal.RecipeAttributes;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * One of the keys that a recipe derives from its name, such as {@code exports/~permits/permit-2}. Tools use this to show a recipe as one thing.
@@ -23,10 +22,6 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
 
     /** The longest name of a recipe, in UTF-8 bytes. The rest of a key is left for what is derived. */
     public static final int MAX_NAME_BYTES = LeaseSpec.MAX_KEY_BYTES - 32;
-
-    private static final Pattern FORM = Pattern.compile(
-            "(.+)/~(group|partitions|permits|readwrite)/(seat|size|permit|queue|writer|partition|view)-(0|[1-9][0-9]{0,3})",
-            Pattern.DOTALL);
 
     /**
      * The recipes that derive keys.
@@ -68,17 +63,12 @@ public record RecipeKey(String name, Kind kind, Part part, int number) {
 
     /** Takes a key apart. Empty if no recipe has derived it. */
     public static Optional<RecipeKey> parse(String key) {
-        if (!key.contains("/~")) {
-            return Optional.empty();
-        }
-        Matcher parts = FORM.matcher(key);
-        return parts.matches()
-                ? Optional.of(new RecipeKey(
+        return DerivedKeyForm.match(key)
+                .map(parts -> new RecipeKey(
                         parts.group(1),
                         Kind.valueOf(parts.group(2).toUpperCase(Locale.ROOT)),
                         Part.valueOf(parts.group(3).toUpperCase(Locale.ROOT)),
-                        Integer.parseInt(parts.group(4))))
-                : Optional.empty();
+                        Integer.parseInt(parts.group(4))));
     }
 
     /** Whether the record names a lease under which work may run: not one that a recipe holds for a moment for its own ends. */

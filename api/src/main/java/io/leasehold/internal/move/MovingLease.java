@@ -9,6 +9,7 @@ import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
 import io.leasehold.internal.EndOfLease;
+import io.leasehold.internal.KeptUntilCommit;
 import io.leasehold.internal.shutdown.Abandonable;
 import io.leasehold.internal.shutdown.ThreadBound;
 import java.time.Duration;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A key that is held in the new store and, until the switch, in the old one. It has the lease id of the new store, so that it keeps its identity. It is
  * held while both parts are, except that the switch ends the need for the old part. Thread-safe.
  */
-final class MovingLease implements Lease, Abandonable, ThreadBound {
+final class MovingLease implements Lease, Abandonable, ThreadBound, KeptUntilCommit {
 
     private final Stores stores;
     private final MovingLeases all;
@@ -246,6 +247,11 @@ final class MovingLease implements Lease, Abandonable, ThreadBound {
         parts().forEach(part -> ThreadBound.bind(part, worker));
     }
 
+    @Override
+    public boolean isBoundTo(Thread thread) {
+        return inNew instanceof ThreadBound known && known.isBoundTo(thread);
+    }
+
     /** Returns whether the lease was held until now. */
     boolean resign() {
         if (!isHeld()) {
@@ -325,6 +331,17 @@ final class MovingLease implements Lease, Abandonable, ThreadBound {
     public void close() {
         boolean unused = resign();
         parts().forEach(Lease::close);
+    }
+
+    @Override
+    public void closeAtOnce() {
+        boolean unused = resign();
+        parts().forEach(part -> KeptUntilCommit.closeAtOnce(part));
+    }
+
+    @Override
+    public CompletableFuture<Void> keyFreed() {
+        return KeptUntilCommit.keyFreed(inNew);
     }
 
     @Override

@@ -9,6 +9,8 @@ public interface ThreadBound {
     /** With null, any thread may work under the lease. */
     void bindTo(@Nullable Thread worker);
 
+    boolean isBoundTo(Thread thread);
+
     /** Whether the client has closed while that thread may have been at work, and has left the key to expire. */
     boolean isLeft();
 
@@ -17,6 +19,10 @@ public interface ThreadBound {
         if (lease instanceof ThreadBound known) {
             known.bindTo(worker);
         }
+    }
+
+    static boolean isBoundToThisThread(Lease lease) {
+        return lease instanceof ThreadBound known && known.isBoundTo(Thread.currentThread());
     }
 
     /** For a blocking call that is about to return the lease. */

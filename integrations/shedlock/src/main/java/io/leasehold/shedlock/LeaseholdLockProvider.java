@@ -8,7 +8,6 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.spi.ThreadLeases;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import net.javacrumbs.shedlock.core.ClockProvider;
@@ -27,10 +26,6 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@code leasehold-spring}, a lock lasts until the caller's transaction has ended, and a method may also have {@code @Leased} with the same key.
  */
 public final class LeaseholdLockProvider implements ExtensibleLockProvider {
-
-    private static final Optional<ThreadLeases> FRAMEWORK = ServiceLoader.load(
-                    ThreadLeases.class, ThreadLeases.class.getClassLoader())
-            .findFirst();
 
     private final LeaseClient client;
     private final boolean hasLimit;
@@ -81,7 +76,7 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
-        Optional<Lease> own = FRAMEWORK
+        Optional<Lease> own = ThreadLeases.OF_FRAMEWORK
                 .flatMap(framework -> framework.held(configuration.getName()))
                 .filter(this::isOfClient);
         if (own.isPresent()) {
@@ -118,7 +113,8 @@ public final class LeaseholdLockProvider implements ExtensibleLockProvider {
         Runnable leave = scope.apply(lease);
         return new LeaseLock(configuration, lease, () -> {
             leave.run();
-            FRAMEWORK.ifPresentOrElse(framework -> framework.closeAfterTransactions(lease), lease::close);
+            ThreadLeases.OF_FRAMEWORK.ifPresentOrElse(
+                    framework -> framework.closeAfterTransactions(lease), lease::close);
             call.freesThread();
         });
     }

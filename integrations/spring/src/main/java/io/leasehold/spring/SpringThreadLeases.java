@@ -5,10 +5,12 @@ import io.leasehold.internal.Internal;
 import io.leasehold.spi.ThreadLeases;
 import io.leasehold.spring.internal.scope.Holding;
 import io.leasehold.spring.internal.scope.LeaseScope;
+import io.leasehold.spring.internal.scope.TransactionsEnd;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * Tells the adapter of ShedLock about {@link Leased} methods and Spring's transactions. Not for applications.
+ * Tells the client and the adapter of ShedLock about {@link Leased} methods and Spring's transactions. Not for applications.
  *
  * @hidden
  */
@@ -22,6 +24,11 @@ public final class SpringThreadLeases implements ThreadLeases {
     @Override
     public Optional<Lease> held(String key) {
         return LeaseScope.own(key).filter(own -> own.holding().isPresent()).map(LeaseScope.Own::lease);
+    }
+
+    @Override
+    public Optional<CompletableFuture<Void>> endOfTransactions() {
+        return LeaseScope.HAS_TRANSACTIONS ? TransactionsEnd.ofThisThread() : Optional.empty();
     }
 
     @Override

@@ -5,12 +5,15 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseLostException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LossReason;
+import io.leasehold.internal.KeptUntilCommit;
 import io.leasehold.spi.Deadline;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The locks that threads of this process hold or wait for, by key. Others take no memory. Thread-safe.
@@ -45,6 +48,9 @@ public final class LockTable {
         final Map<Thread, Hold> holds = new ConcurrentHashMap<>();
 
         final OwnerPoll poll = new OwnerPoll(client, () -> holds.values().forEach(Hold::passOnIfForfeited));
+
+        /** The last hold that was unlocked. It keeps the local lock while its key waits for a transaction. */
+        volatile @Nullable Hold unlocked;
 
         /** Counts holds and waits. Only the map's atomic updates use it. */
         int uses;
@@ -93,10 +99,23 @@ public final class LockTable {
                 try {
                     lease.close();
                 } finally {
-                    passOn();
-                    endUse(key);
+                    passOnWhenKeyIsFree();
                 }
             }
+        }
+
+        /** Another thread that had the local lock would only wait for the key, and would keep this one from locking again. */
+        private void passOnWhenKeyIsFree() {
+            entry.unlocked = this;
+            CompletableFuture<Void> unused = KeptUntilCommit.keyFreed(lease).thenRun(() -> {
+                passOn();
+                endUse(key);
+            });
+        }
+
+        /** Whether the calling thread, which has unlocked this hold, now has its local lock again. */
+        boolean takeBackLocalLock() {
+            return thread.equals(Thread.currentThread()) && hasLocalLock.getAndSet(false);
         }
 
         private void endInBackground() {
@@ -140,7 +159,8 @@ public final class LockTable {
     }
 
     private static <E extends Exception> boolean lockLocally(Entry entry, LocalWait<E> localWait) throws E {
-        if (entry.holds.isEmpty() && entry.local.tryAcquire(1)) {
+        Hold last = entry.unlocked;
+        if ((last != null && last.takeBackLocalLock()) || (entry.holds.isEmpty() && entry.local.tryAcquire(1))) {
             return true;
         }
         entry.poll.beginWait();
