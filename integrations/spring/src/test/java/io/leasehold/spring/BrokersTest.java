@@ -24,7 +24,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
@@ -68,6 +72,47 @@ class BrokersTest {
         }
     }
 
+    static class Shop {
+        @Leased("k")
+        public void ship(String order) {
+            HANDLED.add(order);
+        }
+    }
+
+    @EnableJms
+    @Import(Shop.class)
+    static class ServiceOnJms {
+        @Autowired
+        Shop shop;
+
+        @Bean
+        static DefaultJmsListenerContainerFactory jmsListenerContainerFactory() {
+            return OnJms.jmsListenerContainerFactory();
+        }
+
+        @JmsListener(destination = "orders")
+        public void handle(String order) {
+            shop.ship(order);
+        }
+    }
+
+    @EnableKafka
+    @Import(Shop.class)
+    static class ServiceOnKafka {
+        @Autowired
+        Shop shop;
+
+        @Bean
+        static ConcurrentKafkaListenerContainerFactory<String, String> kafkaListenerContainerFactory() {
+            return OnKafka.kafkaListenerContainerFactory();
+        }
+
+        @KafkaListener(topics = "orders", groupId = "shop")
+        public void handle(String order) {
+            shop.ship(order);
+        }
+    }
+
     @EnableKafka
     static class OnKafka {
         @Bean
@@ -98,15 +143,17 @@ class BrokersTest {
         HANDLED.clear();
     }
 
-    @Test
-    void noJmsMessageIsLostOrRepeated() throws Exception {
+    @ParameterizedTest
+    @ValueSource(classes = {OnJms.class, ServiceOnJms.class})
+    void noJmsMessageIsLostOrRepeated(Class<?> listener) throws Exception {
         try (AutoCloseable broker = JMS.createConnection()) {
-            assertEachIsHandledOnce(OnJms.class, order -> new JmsTemplate(JMS).convertAndSend("orders", order));
+            assertEachIsHandledOnce(listener, order -> new JmsTemplate(JMS).convertAndSend("orders", order));
         }
     }
 
-    @Test
-    void noKafkaMessageIsLostOrRepeated() throws Exception {
+    @ParameterizedTest
+    @ValueSource(classes = {OnKafka.class, ServiceOnKafka.class})
+    void noKafkaMessageIsLostOrRepeated(Class<?> listener) throws Exception {
         kafka = new EmbeddedKafkaKraftBroker(1, 2, "orders");
         kafka.brokerProperties(Map.of("offsets.topic.num.partitions", "1", "group.initial.rebalance.delay.ms", "0"));
         kafka.setAdminTimeout((int) MAX_WAIT.toSeconds());
@@ -115,8 +162,7 @@ class BrokersTest {
                 Map.of("bootstrap.servers", kafka.getBrokersAsString()),
                 new StringSerializer(),
                 new StringSerializer())) {
-            assertEachIsHandledOnce(
-                    OnKafka.class, order -> producer.send(new ProducerRecord<>("orders", order, order)));
+            assertEachIsHandledOnce(listener, order -> producer.send(new ProducerRecord<>("orders", order, order)));
         } finally {
             kafka.destroy();
         }

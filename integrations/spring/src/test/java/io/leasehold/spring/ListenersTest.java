@@ -186,6 +186,18 @@ class ListenersTest {
         }
 
         @JmsListener(destination = "q")
+        @Leased(value = "k", atLeastFor = "0s")
+        public void notHolding() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
+        @Leased(value = "partner", atLeastFor = "1m", permits = 1)
+        public void rateLimited() {
+            handled.incrementAndGet();
+        }
+
+        @JmsListener(destination = "q")
         @Scheduled(fixedDelay = 1000)
         @Leased("k")
         public void scheduled() {
@@ -304,6 +316,7 @@ class ListenersTest {
                 "inherited",
                 "onMessage",
                 "replying",
+                "notHolding",
                 "kafka",
                 "kafkaHandler",
                 "deadLetters",
@@ -329,6 +342,18 @@ class ListenersTest {
         passTimeUntil(call::isDone);
         assertThat(call).isCompleted();
         assertThat(handled).hasValue(1);
+    }
+
+    @Test
+    void aListenerWithARateLimitWaitsForItsTurn() {
+        assertThat(call("rateLimited")).succeedsWithin(MAX_WAIT);
+        CompletableFuture<Object> next = call("rateLimited");
+        leases.advance(Duration.ofSeconds(30));
+        assertThat(next).isNotDone();
+
+        passTimeUntil(next::isDone);
+        assertThat(next).isCompleted();
+        assertThat(handled).hasValue(2);
     }
 
     @ParameterizedTest

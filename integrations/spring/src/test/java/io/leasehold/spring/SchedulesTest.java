@@ -1,10 +1,12 @@
 package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
 import io.leasehold.spring.LeaseSkippedEvent.Reason;
 import java.time.Clock;
@@ -29,6 +31,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.support.CronTrigger;
+import org.springframework.web.bind.annotation.PostMapping;
 import reactor.core.publisher.Mono;
 
 /** Two instances fire one after the other. Whatever the schedule looks like, each job runs once for a firing, and no other run is dropped. */
@@ -239,6 +242,64 @@ class SchedulesTest {
                 .schedule(() -> instance.bean(Export.class).run("c"), new CronTrigger(EACH_SECOND)));
         fire();
         assertThat(RUNS).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void aCallWithDataUnderAScheduleInCodeThrowsIfItsKeyIsBusyWithOtherWork() throws InterruptedException {
+        start(Export.class, InCode.class);
+        try (Lease other = instances.get(0).bean(LeaseClient.class).acquire("export")) {
+            assertThatThrownBy(this::fire).isInstanceOf(LeaseHeldByOtherException.class);
+        }
+        assertThat(SKIPPED).isEmpty();
+    }
+
+    static class Ledger {
+        @Leased("ledger")
+        void book(int units) {
+            RUNS.add("book " + units);
+        }
+
+        @Leased("ledger/sum")
+        int book() {
+            RUNS.add("sum");
+            return 1;
+        }
+    }
+
+    static class SameName {
+        @Autowired
+        Ledger ledger;
+
+        @Scheduled(cron = EACH_SECOND)
+        void book() {
+            ledger.book(1);
+            ledger.book();
+        }
+    }
+
+    @Test
+    void onlyAMethodWithoutDataIsTakenForTheScheduledOneOfItsName() {
+        start(Ledger.class, SameName.class);
+        fire();
+        assertThat(RUNS).containsExactly("book 1", "sum", "book 1");
+    }
+
+    static class AlsoByHand {
+        @PostMapping
+        @Scheduled(cron = EACH_SECOND)
+        @Leased("refresh")
+        void refresh() {}
+    }
+
+    @Test
+    void theCronRunOfAWebHandlerIsSkippedAndItsRequestThrows() throws InterruptedException {
+        start(AlsoByHand.class);
+        try (Lease other = instances.get(0).bean(LeaseClient.class).acquire("refresh")) {
+            fire();
+            assertThatThrownBy(instances.get(1).bean(AlsoByHand.class)::refresh)
+                    .isInstanceOf(LeaseHeldByOtherException.class);
+        }
+        assertThat(SKIPPED).containsExactly(Reason.KEY_TAKEN, Reason.KEY_TAKEN);
     }
 
     static class Reactive {

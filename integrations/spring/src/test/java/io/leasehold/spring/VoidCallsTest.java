@@ -8,6 +8,7 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
 import io.leasehold.LeaseSpec;
+import io.leasehold.recipe.Permits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -25,6 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.Async;
@@ -47,6 +53,9 @@ class VoidCallsTest {
     private final Lease taken = other.tryAcquire("k").orElseThrow();
 
     @AutoClose
+    private final Lease takenPermit = Permits.of(other, LeaseSpec.of("p"), 1).acquire(Duration.ZERO);
+
+    @AutoClose
     private final Instance instance = Instance.of(
             store,
             context -> context.registerBean(
@@ -67,6 +76,14 @@ class VoidCallsTest {
         @EventListener
         void note(LeaseSkippedEvent event) {
             events.add(event);
+        }
+    }
+
+    static class OwnEvent extends ApplicationContextEvent {
+        private static final long serialVersionUID = 1L;
+
+        OwnEvent(ApplicationContext source) {
+            super(source);
         }
     }
 
@@ -95,6 +112,33 @@ class VoidCallsTest {
         @Leased(value = "k", atLeastFor = "1m")
         void oncePerMinute(long id) {}
 
+        @Leased(value = "k", atLeastFor = "1m", waitFor = "1ms")
+        void oncePerMinuteAfterWait(long id) {}
+
+        @Leased(value = "p", atLeastFor = "1m", permits = 1)
+        void rateLimited(long id) {}
+
+        @Leased(value = "p", atLeastFor = "1m", permits = 1)
+        void rateLimitedSweep() {}
+
+        @PostMapping
+        @Leased(value = "k", atLeastFor = "1m")
+        void handlerOncePerMinute() {}
+
+        @Leased("k")
+        void stopped(ContextClosedEvent event) {}
+
+        @Leased("k")
+        void onOwnEvent(OwnEvent event) {}
+
+        @Leased("k")
+        void onPayload(PayloadApplicationEvent<String> event) {}
+
+        @Leased("k")
+        int count() {
+            return 1;
+        }
+
         @EventListener
         @Leased("k")
         public void started(ContextRefreshedEvent event) {}
@@ -105,14 +149,27 @@ class VoidCallsTest {
                 Named.of("a parameter", orders -> orders.ship(1)),
                 Named.of("a Mono", orders -> orders.shipLater(1).block()),
                 Named.of("a wait", Orders::waiting),
+                Named.of("a minimum hold and a wait", orders -> orders.oncePerMinuteAfterWait(1)),
+                Named.of("a rate limit", orders -> orders.rateLimited(1)),
+                Named.of("an event of the application", orders -> orders.onOwnEvent(null)),
+                Named.of("an event with a payload", orders -> orders.onPayload(null)),
                 Named.of("a web handler", Orders::handler));
     }
 
     @ParameterizedTest
     @MethodSource("work")
     void aCallWhoseWorkWouldBeLostThrows(Consumer<Orders> call) {
-        assertThatThrownBy(() -> call.accept(orders)).isInstanceOf(LeaseHeldByOtherException.class);
+        assertThatThrownBy(() -> call.accept(orders))
+                .isInstanceOf(LeaseHeldByOtherException.class)
+                .hasMessageContainingAll("is held by", "ifTaken = SKIP");
         assertThat(skips).as("that of the start").hasSize(1);
+    }
+
+    @Test
+    void aCallWithAResultGetsNoAdviceToSkip() {
+        assertThatThrownBy(orders::count)
+                .isInstanceOf(LeaseHeldByOtherException.class)
+                .hasMessageNotContaining("SKIP");
     }
 
     @Test
@@ -147,6 +204,9 @@ class VoidCallsTest {
         return Stream.of(
                 Named.of("no data", orders -> orders.sweep(null, null)),
                 Named.of("SKIP", orders -> orders.skipping(1)),
+                Named.of("an event of the stop", orders -> orders.stopped(null)),
+                Named.of("a rate limit without data", Orders::rateLimitedSweep),
+                Named.of("a web handler with a minimum hold", Orders::handlerOncePerMinute),
                 Named.of("a minimum hold", orders -> orders.oncePerMinute(1)));
     }
 
@@ -166,16 +226,14 @@ class VoidCallsTest {
 
     @ParameterizedTest
     @MethodSource("work")
-    void theCallOfASchedulerIsSkipped(Consumer<Orders> call) throws Exception {
-        instance.bean(ThreadPoolTaskScheduler.class)
-                .schedule(() -> call.accept(orders), Instant.EPOCH)
-                .get();
-        ScheduledExecutorService own = Executors.newSingleThreadScheduledExecutor();
-        try {
-            own.schedule(() -> call.accept(orders), 0, TimeUnit.SECONDS).get();
-        } finally {
-            own.shutdown();
+    void theCallOfASchedulerThrowsToo(Consumer<Orders> call) {
+        Future<?> ofSpring =
+                instance.bean(ThreadPoolTaskScheduler.class).schedule(() -> call.accept(orders), Instant.EPOCH);
+        assertThatThrownBy(ofSpring::get).hasCauseInstanceOf(LeaseHeldByOtherException.class);
+        try (ScheduledExecutorService own = Executors.newSingleThreadScheduledExecutor()) {
+            assertThatThrownBy(own.schedule(() -> call.accept(orders), 0, TimeUnit.SECONDS)::get)
+                    .hasCauseInstanceOf(LeaseHeldByOtherException.class);
         }
-        assertThat(skips).hasSize(3);
+        assertThat(skips).hasSize(1);
     }
 }

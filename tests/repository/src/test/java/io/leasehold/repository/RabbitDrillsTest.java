@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -58,6 +58,25 @@ class RabbitDrillsTest {
             public void start() { startSpring(); }
             public void serve(long order) { given(java.util.function.LongConsumer.class).accept(order); }
             public Object read() { return work; }
+            """;
+
+    private static final String CALLER = """
+            @Component
+            record Caller(OrderListener service) {
+                @RabbitListener(queues = "orders")
+                public void onOrder(String order) { service.onOrder(order); }
+            }
+            """;
+
+    /** The container then needs longer to close all channels than a listener would pause if it could not see its own. */
+    private static final String SLOW_CHANNELS = """
+            @Component
+            class SlowChannels {
+                SlowChannels(org.springframework.amqp.rabbit.connection.CachingConnectionFactory connections) {
+                    connections.addChannelListener((channel, isTransacted) -> channel.addShutdownListener(
+                            cause -> java.util.concurrent.locks.LockSupport.parkNanos(400_000_000)));
+                }
+            }
             """;
 
     @TempDir
@@ -105,16 +124,28 @@ class RabbitDrillsTest {
 
     /** A container that gives up interrupts all consumers, and then closes their channels in turn. Only a rejection that comes first drops a message. */
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void messagesThatStillWaitAtTheEndOfAShutdownGoToAnotherInstance(boolean hasCustomizer) throws Exception {
+    @CsvSource({
+        "false, false, false",
+        "true, false, false",
+        "false, true, false",
+        "true, true, false",
+        "false, true, true"
+    })
+    void messagesThatStillWaitAtTheEndOfAShutdownGoToAnotherInstance(
+            boolean hasCustomizer, boolean hasRetries, boolean callsService) throws Exception {
         int consumersEach = 8;
         int messages = 2 * consumersEach;
         properties.put("spring.rabbitmq.listener.simple.default-requeue-rejected", "false");
+        properties.put("spring.rabbitmq.listener.simple.retry.enabled", "" + hasRetries);
         properties.put("spring.rabbitmq.listener.simple.concurrency", "" + consumersEach);
         properties.put("spring.rabbitmq.listener.simple.prefetch", "1");
         properties.put(SPRINGS_TIMEOUT, LONGER_THAN_THE_DEFAULT.toString());
         DrillWork work;
-        try (Drill drill = drill("orders", hasCustomizer ? orderListener(CUSTOMIZER) : orderListener())) {
+        PageCode listener =
+                (hasCustomizer ? orderListener(CUSTOMIZER) : orderListener()).with(hasRetries ? SLOW_CHANNELS : "");
+        try (Drill drill = drill(
+                "orders",
+                callsService ? listener.replacing("@RabbitListener.*", "").with(CALLER) : listener)) {
             work = workOf(drill);
             Lease busy = drill.instances().get(0).leases.tryAcquire("order/1").orElseThrow();
             for (int i = 0; i < messages; i++) {

@@ -4,6 +4,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
@@ -85,6 +86,24 @@ public final class SpringInternals {
                 Objects.requireNonNull(ReflectionUtils.findMethod(AbstractRoutingDataSource.class, TARGET_DATA_SOURCE));
         ReflectionUtils.makeAccessible(target);
         return (DataSource) Objects.requireNonNull(ReflectionUtils.invokeMethod(target, routing));
+    }
+
+    /**
+     * Returns the channel from which the calling thread consumes for a {@code SimpleMessageListenerContainer} of RabbitMQ. It has no hints.
+     *
+     * @throws org.springframework.beans.BeansException if a member is missing
+     */
+    public static Optional<Object> channelOfThisThread(Object container) {
+        // a container that stops keeps its consumers only here
+        if (!(new DirectFieldAccessor(container).getPropertyValue("cancellationLock.locks")
+                instanceof Map<?, ?> consumers)) {
+            return Optional.empty();
+        }
+        return consumers.keySet().stream()
+                .map(DirectFieldAccessor::new)
+                .filter(consumer -> Thread.currentThread().equals(consumer.getPropertyValue("thread")))
+                .findFirst()
+                .map(consumer -> consumer.getPropertyValue("channel"));
     }
 
     /** Keeps the members that this class reads accessible in a native image. */

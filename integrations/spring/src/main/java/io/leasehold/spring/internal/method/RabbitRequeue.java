@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.method;
 
+import io.leasehold.spring.internal.scope.CallOrigin;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.BeanUtils;
@@ -13,13 +14,16 @@ public final class RabbitRequeue {
 
     private RabbitRequeue() {}
 
-    /** Returns what the method must throw in place of the cause. Empty unless it is a listener of RabbitMQ. */
+    /** Returns what the method must throw in place of the cause. Empty unless it is a listener of RabbitMQ, or is called by one. */
     public static Optional<RuntimeException> of(LeasedMethod leased, Exception cause) {
-        if (!EntryPoints.isRabbitListener(leased.method())) {
+        if (!EntryPoints.isRabbitListener(leased.method()) && !CallOrigin.isRabbit()) {
             return Optional.empty();
         }
-        Class<?> type = ClassUtils.resolveClassName(
-                EXCEPTION, leased.method().getDeclaringClass().getClassLoader());
+        ClassLoader loader = leased.method().getDeclaringClass().getClassLoader();
+        if (!ClassUtils.isPresent(EXCEPTION, loader)) {
+            return Optional.empty();
+        }
+        Class<?> type = ClassUtils.resolveClassName(EXCEPTION, loader);
         String message = leased.method().getName() + " did not run, because a shutdown has ended its wait for the key";
         return Optional.ofNullable(ClassUtils.getConstructorIfAvailable(type, String.class, Throwable.class))
                 .map(constructor -> (RuntimeException) BeanUtils.instantiateClass(constructor, message, cause));

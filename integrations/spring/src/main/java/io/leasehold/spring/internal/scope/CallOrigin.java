@@ -4,7 +4,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
-/** Tells from the stack whether each instance makes the present call by itself. */
+/** Tells from the stack who makes the present call. That is a guess, so it may let a call wait longer, but never decides whether one is skipped. */
 @NullMarked
 public final class CallOrigin {
 
@@ -13,11 +13,17 @@ public final class CallOrigin {
             "java.util.concurrent.ScheduledThreadPoolExecutor$ScheduledFutureTask",
             "org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler");
 
-    private static final Set<String> STARTERS = Set.of(
-            "org.springframework.beans.factory.support.AbstractAutowireCapableBeanFactory",
-            "org.springframework.beans.factory.support.DisposableBeanAdapter",
-            "org.springframework.boot.SpringApplication",
-            "org.springframework.context.support.DefaultLifecycleProcessor");
+    private static final String RABBIT_CONTAINERS = "org.springframework.amqp.rabbit.listener.";
+
+    /** The packages of the brokers' listener containers. */
+    private static final Set<String> CONTAINERS = Set.of(
+            RABBIT_CONTAINERS,
+            "io.awspring.cloud.sqs.listener.",
+            "org.springframework.amqp.client.listener.",
+            "org.springframework.amqp.rabbitmq.client.listener.",
+            "org.springframework.jms.listener.",
+            "org.springframework.kafka.listener.",
+            "org.springframework.pulsar.listener.");
 
     /** Reactor runs all work in scheduled executors, also that of a request. So does {@code @Async}, if the only executor is a scheduler. */
     private static final Set<String> HANDED_OVER = Set.of(
@@ -27,9 +33,14 @@ public final class CallOrigin {
 
     private CallOrigin() {}
 
-    /** Whether any scheduler runs the present task, also with a period, or the application starts or stops. */
-    public static boolean isSchedulerOrStart() {
-        return TriggeredRun.current().isPresent() || hasFrame(frame -> isOfScheduler(frame) || isOfStart(frame));
+    /** Whether the present thread handles a broker's message. */
+    public static boolean isBroker() {
+        return hasFrame(frame -> CONTAINERS.stream().anyMatch(frame.getClassName()::startsWith));
+    }
+
+    /** Whether the present thread handles a message of RabbitMQ. */
+    public static boolean isRabbit() {
+        return hasFrame(frame -> frame.getClassName().startsWith(RABBIT_CONTAINERS));
     }
 
     /** Whether any scheduler runs the present task, also with a period. */
@@ -48,12 +59,5 @@ public final class CallOrigin {
         return SCHEDULERS.contains(type)
                 || type.startsWith("org.quartz.")
                 || (type.startsWith("org.springframework.scheduling.support.") && type.endsWith("Runnable"));
-    }
-
-    private static boolean isOfStart(StackWalker.StackFrame frame) {
-        String type = frame.getClassName();
-        return STARTERS.contains(type)
-                || (type.equals("org.springframework.context.support.AbstractApplicationContext")
-                        && frame.getMethodName().equals("refresh"));
     }
 }
