@@ -20,7 +20,7 @@ class ReadmeExamplesTest {
     @Test
     void theJobRunsUnderItsLease() throws Exception {
         String job = block("class ReportJob")
-                .replace("0 0 2 * * *", "* * * * * *")
+                .replace("0 0 5 * * *", "* * * * * *")
                 .replace("/* write the report */", "System.out.println(\"holding \" + CurrentLease.fence().key());");
         String source = """
                 package com.example;
