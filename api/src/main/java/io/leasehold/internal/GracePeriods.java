@@ -26,6 +26,16 @@ public interface GracePeriods {
     Status gracePeriod(Duration timeout) throws InterruptedException;
 
     /**
+     * Asks the server how long ago it may last have lost grants. A new lock waits until that is as long as its ttl. Blocks, and works with a login that
+     * may only read.
+     *
+     * @return empty if it has lost none
+     */
+    default Optional<Duration> sinceLoss() throws InterruptedException {
+        return Optional.empty();
+    }
+
+    /**
      * Throws the refusal of a grace period for that ttl, if the server of one of these keys has been in one lately. See {@link ConclusiveRead}.
      *
      * @param lately how far to look back. It is asked last, because the thread may be paused during this call

@@ -148,6 +148,19 @@ function showProblem() {
   }
 }
 
+/** How long new locks still wait, for each ttl; empty if they do not. */
+function graceLeft() {
+  const ends = (last.gracePeriod?.ends ?? []).filter(end => Date.parse(end.at) > now());
+  const waits = ends.map(end => duration(Date.parse(end.at) - now() + 999) + ' more with a ttl of ' + duration(end.ttlMillis));
+  return waits.length ? 'New locks wait ' + waits.join(', or ') + '.' : '';
+}
+
+function showGracePeriod() {
+  $('grace').hidden = !graceLeft();
+  fill($('grace-cause'), last.gracePeriod?.cause ?? '');
+  fill($('grace-left'), graceLeft());
+}
+
 /** The times without looks within the last hour. */
 function unseen(from, until) {
   const first = last.firstLook ? Date.parse(last.firstLook) : until;
@@ -287,6 +300,7 @@ function showRows() {
   $('back').hidden = !wantsSingleKeys();
   $('none').hidden = last.found > 0;
   fill($('none'), !last.lastLook ? 'Waiting for the store.' : !last.hasAllKeys ? 'Still reading the keys.'
+    : last.keys === 0 && graceLeft() ? 'The store shows no keys. Holders can still write theirs back.'
     : last.keys === 0 ? 'The store has no keys. One appears as soon as somebody locks it, as with “leasehold exec KEY -- COMMAND”.' : 'No key fits.');
   const hidden = last.found - last.leases.length;
   $('more').hidden = hidden <= 0;
@@ -296,6 +310,7 @@ function showRows() {
 /** The texts that change by themselves, between two answers. */
 function showTimes() {
   if (!last) return;
+  showGracePeriod();
   const allRows = Object.values(last.states).reduce((sum, count) => sum + count, 0);
   const inRows = !wanted.find && allRows !== last.keys ? ' in ' + plural(allRows, 'row', 'rows') : ''; // a recipe has one row
   fill($('updated'), last.lastLook ? plural(last.keys, 'key', 'keys') + inRows + (last.hasAllKeys ? '' : ' so far')
@@ -309,7 +324,7 @@ function showTimes() {
     fill(since, lease.heldSince ? clock(begin) + age : '', () => lease.heldSince ? [clock(begin), element('span', 'aside', age)] : '');
     const runs = !isRecipe(lease) && !lease.canBeTaken && (isTaken(lease) || lease.shownState === 'reserved');
     const rest = runs ? Date.parse(lease.expiresAt) - shownNow() : 0;
-    fill(left.firstChild, runs ? duration(rest) : lease.canBeTaken && isTaken(lease) ? 'can be taken' : '');
+    fill(left.firstChild, runs ? duration(rest) : lease.canBeTaken && isTaken(lease) && !graceLeft() ? 'can be taken' : '');
     left.firstChild.classList.toggle('runs', runs);
     left.lastChild.hidden = !runs;
     left.lastChild.firstChild.style.width = Math.min(100, Math.max(0, rest / lease.ttlMillis * 100)) + '%';

@@ -50,17 +50,12 @@ final class EpochNote {
     /** Combines the origin with the note, and writes the note if this client is the first to know. Empty if the epoch is over. */
     Optional<Long> lostUntil(Origin origin) throws Exception {
         for (Optional<Stored> told = origin.note(); ; told = Optional.empty()) {
-            Optional<String> found = IntStream.range(0, MAX_NUMBER)
-                    .mapToObj(EpochNote::keyOf)
-                    .filter(key -> store.life(key).id().equals(life.id()))
-                    .findFirst();
+            Optional<String> found = keyOnServer();
             if (found.isEmpty()) {
                 return Optional.empty();
             }
             String key = found.get();
-            Optional<Stored> note = told.isPresent()
-                    ? told
-                    : retries.send(deadline.required("the read of " + key), left -> store.read(key, left));
+            Optional<Stored> note = told.isPresent() ? told : read(key);
             if (!store.life(key).name().equals(life.name())) {
                 return Optional.empty();
             }
@@ -84,6 +79,26 @@ final class EpochNote {
     /** Whether the last note that was read adds nothing to the origin, and so was to be replaced. */
     boolean isDue() {
         return isDue;
+    }
+
+    /** Whether a client has noted this epoch. Only reads. */
+    boolean isWritten() throws Exception {
+        Optional<String> key = keyOnServer();
+        return key.isPresent()
+                && read(key.get())
+                        .filter(note -> life.name().equals(note.record().attributes().get(EPOCH)))
+                        .isPresent();
+    }
+
+    private Optional<String> keyOnServer() {
+        return IntStream.range(0, MAX_NUMBER)
+                .mapToObj(EpochNote::keyOf)
+                .filter(key -> store.life(key).id().equals(life.id()))
+                .findFirst();
+    }
+
+    private Optional<Stored> read(String key) throws Exception {
+        return retries.send(deadline.required("the read of " + key), left -> store.read(key, left));
     }
 
     private static String keyOf(int number) {

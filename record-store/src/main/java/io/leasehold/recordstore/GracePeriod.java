@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -146,9 +147,13 @@ final class GracePeriod implements GracePeriods {
     /** As {@link #learn}, for the epoch that answers now. */
     private Optional<Known> learnPresent(String key, Duration ttl, Duration timeout) throws InterruptedException {
         Deadline deadline = new Deadline(timeout, clock);
+        return learn(key, presentLife(key, timeout), ttl, deadline.left());
+    }
+
+    private Life presentLife(String key, Duration timeout) throws InterruptedException {
         var unused = RecordScan.answerOf(
                 "could not ask the server for its epoch", () -> retries.send(timeout, left -> store.read(key, left)));
-        return learn(key, store.life(key), ttl, deadline.left());
+        return store.life(key);
     }
 
     /** Empty if the epoch is over. */
@@ -208,6 +213,28 @@ final class GracePeriod implements GracePeriods {
                 .filter(why -> !why.isEmpty());
         Duration left = epochs.values().stream().map(known -> left(known, ttl)).reduce(Duration.ZERO, Durations::max);
         return new Status(left, whyNever);
+    }
+
+    /** Asks the servers that {@link #gracePeriod} asks. It tries only once in an epoch to write the note, and then waits for that of another client. */
+    @Override
+    public Optional<Duration> sinceLoss() throws InterruptedException {
+        String key = LeaseAdmin.CLEANUP;
+        if (store.life(key).equals(Life.ENDLESS)) {
+            return Optional.empty();
+        }
+        Life life = presentLife(key, READ_TIMEOUT);
+        if (unnoted.containsKey(Epoch.of(life)) && isNoted(life)) {
+            unnoted.remove(Epoch.of(life));
+        }
+        Optional<Known> unused = learnForRead(key, life, LeaseSpec.DEFAULT_TTL);
+        return Stream.concat(epochs.values().stream(), unnoted.values().stream())
+                .flatMap(known -> age(known).stream())
+                .min(Duration::compareTo);
+    }
+
+    private boolean isNoted(Life life) throws InterruptedException {
+        EpochNote note = new EpochNote(store, retries, life, new Deadline(READ_TIMEOUT, clock));
+        return RecordScan.answerOf("could not learn whether the server has lost grants", note::isWritten);
     }
 
     @Override

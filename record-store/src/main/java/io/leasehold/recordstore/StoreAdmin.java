@@ -142,6 +142,12 @@ final class StoreAdmin implements LeaseAdmin, CachedLowestTerm, GracePeriods {
     }
 
     @Override
+    public Optional<Duration> sinceLoss() throws InterruptedException {
+        requireOpen.run();
+        return protocol.grace.sinceLoss();
+    }
+
+    @Override
     public void requireNone(Collection<String> keys, Duration ttl, Supplier<Duration> lately)
             throws InterruptedException {
         protocol.grace.requireNone(keys, ttl, lately);

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import java.util.stream.Collectors;
 
 /** What operators may do through a client that moves. After the switch, all of it concerns the new store alone. Thread-safe. */
@@ -129,6 +130,15 @@ final class MovingAdmin implements LeaseAdmin, GracePeriods {
         return ofNew.left().isZero() && stores.current().needsOldStore()
                 ? stores.old().ask(client -> GracePeriods.of(client, timeout))
                 : ofNew;
+    }
+
+    @Override
+    public Optional<Duration> sinceLoss() throws InterruptedException {
+        Optional<Duration> ofNew = stores.next.ask(client -> GracePeriods.of(client).sinceLoss());
+        Optional<Duration> ofOld = stores.current().needsOldStore()
+                ? stores.old().ask(client -> GracePeriods.of(client).sinceLoss())
+                : Optional.empty();
+        return Stream.concat(ofNew.stream(), ofOld.stream()).min(Duration::compareTo);
     }
 
     /** Asks the stores that {@link MovingView} has just read. */

@@ -74,6 +74,7 @@ public final class LeaseMonitor {
     private @Nullable Instant running;
     private @Nullable Instant failingSince;
     private String failure = "";
+    private Optional<GraceNotice> grace = Optional.empty();
 
     /** What happened to a lease. */
     @EnumNaming(EnumNamingStrategies.KebabCaseStrategy.class)
@@ -160,6 +161,15 @@ public final class LeaseMonitor {
         failure = why;
         running = null;
         shown.clear();
+    }
+
+    /** Takes the server's answer about a grace period. It must be newer than the records that follow. */
+    public synchronized void sawGracePeriod(Optional<GraceNotice> notice) {
+        grace = notice;
+    }
+
+    public synchronized Optional<GraceNotice> gracePeriod() {
+        return grace;
     }
 
     /** Takes some records of the poll under way. */

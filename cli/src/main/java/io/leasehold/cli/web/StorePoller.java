@@ -6,7 +6,9 @@ import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
+import io.leasehold.cli.show.GraceWatch;
 import io.leasehold.cli.show.LeaseMonitor;
+import io.leasehold.internal.GracePeriods;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,6 +42,7 @@ final class StorePoller {
     private final int readsPerSecond;
     private final LeaseClock clock;
     private final Sleeper sleeper;
+    private final GraceWatch graceWatch = new GraceWatch(this::now);
     private volatile long watchedUntilNanos;
     private long resumedNanos;
     private long reads;
@@ -69,6 +72,8 @@ final class StorePoller {
         monitor.begin(now());
         try {
             client.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
+                graceWatch.saw(records);
+                askForGracePeriod(client);
                 saw(records, unreadable);
                 if (reads >= READS_BETWEEN_PAUSES) {
                     pause(client, Duration.ZERO);
@@ -81,7 +86,12 @@ final class StorePoller {
             resumedNanos = clock.nanoTime(); // the wait for a store that is away is no load
             throw e;
         }
+        askForGracePeriod(client); // a server that has lost all records has shown no page
         monitor.sawAll(now(), clock.nanoTime());
+    }
+
+    private void askForGracePeriod(LeaseClient client) throws InterruptedException {
+        monitor.sawGracePeriod(graceWatch.ask(GracePeriods.of(client)));
     }
 
     private void saw(List<LeaseRecord> records, List<InvalidLeaseRecordException> unreadable) {

@@ -22,6 +22,7 @@ import io.leasehold.cli.base.Console;
 import io.leasehold.cli.base.ExitCode;
 import io.leasehold.cli.base.ProviderCommand;
 import io.leasehold.cli.base.Resources;
+import io.leasehold.cli.show.GraceNotice;
 import io.leasehold.cli.show.LeaseMonitor;
 import io.leasehold.cli.show.LeaseMonitor.Change;
 import io.leasehold.cli.show.LeaseMonitor.Result;
@@ -347,6 +348,9 @@ public final class UiCommand extends ProviderCommand {
         result.firstPoll().ifPresent(first -> answer.put("firstLook", first));
         result.lastPoll().ifPresent(last -> answer.put("lastLook", last));
         monitor.outage(now).ifPresent(outage -> answer.put("outage", outage));
+        monitor.gracePeriod()
+                .ifPresent(grace ->
+                        answer.put("gracePeriod", Map.of("cause", GraceNotice.CAUSE, "ends", grace.endsAfter(now))));
         answer.put("keys", keys.size());
         answer.put("hasAllKeys", result.hasAllKeys());
         answer.put("states", states);

@@ -128,6 +128,27 @@ class GracePeriodTest {
     }
 
     @Test
+    void aClientThatCannotWriteTheNoteTellsTheAgeOfTheLossUntilAnotherNotesIt() throws Exception {
+        GracePeriods reader = (GracePeriods) bench.admin(bench.a);
+        assertThat(reader.sinceLoss()).isEmpty();
+
+        begin("second", Loss.POSSIBLE);
+        bench.store.nextWrites(TestStore.Fault.UNAVAILABLE);
+        assertThat(reader.sinceLoss()).contains(Duration.ZERO);
+
+        bench.clock.advance(Duration.ofMinutes(1));
+        int writes = bench.store.writes;
+        assertThat(reader.sinceLoss()).contains(Duration.ofMinutes(1));
+        assertThat(bench.store.writes).isEqualTo(writes);
+
+        // as on MySQL, where the grace period begins with the first client that can note it
+        long later = NOW + 60_000_000;
+        bench.store.origin = new Origin(Loss.POSSIBLE, later, later);
+        assertThatThrownBy(() -> bench.grant(bench.b, "h")).hasMessageContaining("grace period");
+        assertThat(reader.sinceLoss()).contains(Duration.ZERO);
+    }
+
+    @Test
     void aNoteThatCannotBeReadProvesNothing() {
         bench.store.origin = new Origin(Loss.UNKNOWN, NOW - 60_000_000, NOW);
         bench.store.isSilent = key -> key.startsWith(LeaseAdmin.SESSIONS);
