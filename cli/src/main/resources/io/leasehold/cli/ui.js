@@ -8,15 +8,18 @@ const IN_ADDRESS = ['find', 'state', 'sort'];
 
 const MEANINGS = {
   held: 'The holder sends heartbeats.',
-  overdue: 'The holder is silent, or its process has ended. The next caller gets the key, on some stores after watching it for one ttl.',
+  overdue: 'The holder is silent, or its process has ended.',
   revoked: 'An operator has taken the lease away. Its holder may still work, so the key is not free yet.',
   reserved: 'Nobody holds the key. For a while, only the successor that was named can get it.',
   'minimum-hold': 'The job has finished, and keeps the key taken so that it does not run again too soon.',
-  finished: 'The job has finished, and its minimum hold is over. The next caller gets the key.',
-  free: 'The next caller gets the key.',
+  finished: 'The job has finished, and its minimum hold is over.',
+  free: 'Nobody holds the key.',
   unused: 'Nobody has held the key.',
   unreadable: 'The record is damaged or too new, so nobody gets the key.'
 };
+
+/** For an open dialog whose key is no longer in the store. */
+const NO_RECORD = 'no record';
 
 /** The last answer of the server, and how far its clock is ahead of this one. */
 let last = null;
@@ -104,7 +107,7 @@ async function look() {
     last = data;
     ahead = Date.parse(data.now) - Date.now();
     unreachableSince = null;
-    if (opened?.key === query.get('open')) follow(data.opened ?? { key: opened.key, shownState: 'unused' });
+    if (opened?.key === query.get('open')) follow(data.opened ?? { key: opened.key, shownState: NO_RECORD });
     show();
   } catch (e) {
     if (mine !== turn) return;
@@ -161,6 +164,21 @@ function showGracePeriod() {
   fill($('grace-left'), graceLeft());
 }
 
+/** What a state means, and what the next caller can expect of it. */
+function meaning(lease) {
+  if (lease.shownState === NO_RECORD) {
+    return graceLeft() ? 'The server may have lost it, and its holder can still write it back. ' + graceLeft()
+      : 'The record was deleted. That is normal after the release of a short-lived key.';
+  }
+  const isOpen = !isRecipe(lease) && (lease.canBeTaken || lease.shownState === 'free');
+  if (!isOpen) return MEANINGS[lease.shownState];
+  if (graceLeft()) {
+    return (lease.shownState === 'free' ? 'The server knows of no holder.' : MEANINGS[lease.shownState])
+      + ' A grace period can hold up the next caller. ' + graceLeft();
+  }
+  return MEANINGS[lease.shownState] + ' The next caller gets the key' + (lease.mayBeWatchedFirst ? ', on some stores after watching it for one ttl.' : '.');
+}
+
 /** The times without looks within the last hour. */
 function unseen(from, until) {
   const first = last.firstLook ? Date.parse(last.firstLook) : until;
@@ -198,8 +216,8 @@ function showHour() {
   fill($('scale'), marks.join(), () => [...marks, 'now'].map(mark => element('span', '', mark)));
   const notes = [];
   if (!first) notes.push('Nobody has watched yet.');
-  else if (!total) notes.push('No loss was seen.');
-  if (last.unclearEnds) notes.push(plural(last.unclearEnds, 'lease has', 'leases have') + ' ended between two looks, and the store does not tell how.');
+  else if (!total && !last.unclearEnds) notes.push('No loss was seen.');
+  if (last.unclearEnds) notes.push(plural(last.unclearEnds, 'lease', 'leases') + ' marked “ended” may have been lost: the records do not tell.');
   if (first > hourAgo) notes.push('Watching since ' + clock(first) + '. What was before is not known.');
   const gaps = unseen(Math.max(from, first || until), until);
   if (gaps.length) notes.push('The store was away for ' + duration(gaps.reduce((sum, [begin, end]) => sum + end - begin, 0)) + '.');
@@ -264,7 +282,6 @@ function rowOf(lease, label) {
   row.lease = lease;
   const [state, key, holder, , , waiting] = row.children;
   fill(key.firstChild, label, () => foreign(label));
-  state.title = MEANINGS[lease.shownState];
   fill(state, lease.shownState, () => element('span', 'state ' + lease.shownState, lease.shownState));
   const who = isRecipe(lease) ? lease.summary : lease.shownState === 'unreadable' ? lease.why : lease.shownState === 'reserved' ? 'for ' + lease.reservedFor : isTaken(lease) ? lease.holder : '';
   fill(holder, who, () => who ? element('span', 'clamp', foreign(who)) : '');
@@ -317,7 +334,8 @@ function showTimes() {
     + ', updated at ' + clock(Date.parse(last.lastLook)) : '');
   for (const row of rows.values()) {
     const lease = row.lease;
-    const [, , , since, left] = row.children;
+    const [state, , , since, left] = row.children;
+    state.title = meaning(lease);
     const begin = Date.parse(lease.heldSince);
     const limit = lease.attributes?.['leasehold.atMostFor'];
     const age = ' · ' + duration(shownNow() - begin) + (limit && !lease.minimumHold ? ' of at most ' + duration(parseInt(limit) * 1000) : '');
@@ -360,7 +378,7 @@ function showLease() {
   fill($('lease-key'), lease.key, () => foreign(lease.key));
   const time = text => clock(Date.parse(text)) + ' (' + duration(now() - Date.parse(text)) + ' ago)';
   const taken = isTaken(lease);
-  const facts = [['State', lease.shownState + '. ' + MEANINGS[lease.shownState]]];
+  const facts = [['State', lease.shownState + '. ' + meaning(lease)]];
   if (changedHandsAt) facts.push(['Changed', 'This is another lease than the one you opened. It was first seen at ' + clock(changedHandsAt) + '.']);
   if (lease.why) facts.push(['Why', lease.why]);
   if (lease.holder) facts.push([taken ? 'Holder' : 'Last holder', lease.holder]);

@@ -86,7 +86,8 @@ final class EpochNote {
         Optional<String> key = keyOnServer();
         return key.isPresent()
                 && read(key.get())
-                        .filter(note -> life.name().equals(note.record().attributes().get(EPOCH)))
+                        .filter(note ->
+                                life.name().equals(note.record().attributes().get(EPOCH)))
                         .isPresent();
     }
 

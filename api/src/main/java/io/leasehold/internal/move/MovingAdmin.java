@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What operators may do through a client that moves. After the switch, all of it concerns the new store alone. Thread-safe. */
 final class MovingAdmin implements LeaseAdmin, GracePeriods {
@@ -134,7 +134,8 @@ final class MovingAdmin implements LeaseAdmin, GracePeriods {
 
     @Override
     public Optional<Duration> sinceLoss() throws InterruptedException {
-        Optional<Duration> ofNew = stores.next.ask(client -> GracePeriods.of(client).sinceLoss());
+        Optional<Duration> ofNew =
+                stores.next.ask(client -> GracePeriods.of(client).sinceLoss());
         Optional<Duration> ofOld = stores.current().needsOldStore()
                 ? stores.old().ask(client -> GracePeriods.of(client).sinceLoss())
                 : Optional.empty();

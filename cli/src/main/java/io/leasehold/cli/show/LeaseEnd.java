@@ -26,7 +26,29 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
 
     private static final String CRASH = "its process has ended without a release";
 
+    private static final Verdict RELEASED_OR_EXPIRED =
+            new Verdict(Kind.ENDED, "released or expired, between two looks");
+    private static final Verdict RELEASED_OR_CRASHED =
+            new Verdict(Kind.ENDED, "released or crashed, between two looks");
+
     record Verdict(Kind kind, String detail) {}
+
+    /** The end of a lease whose record is gone. A client deletes that of a short-lived key after its release, and at once if it closes. */
+    static Verdict ofDeletedRecord(Seen before, Instant now, long nanos) {
+        LeaseRecord old = before.record();
+        if (!LeaseRules.isShortLived(old)) {
+            return new Verdict(Kind.DELETED, "its record was deleted");
+        }
+        LeaseEnd end = new LeaseEnd(before, old.toBuilder().free().build(), now, nanos);
+        if (before.isHolderGone()) {
+            return end.lapse(CRASH);
+        }
+        // a waiter may have taken the key from a dead holder, and finished too
+        boolean mayHaveCrashed = !old.queue().isEmpty() && end.mayProcessHaveEnded();
+        return end.atLimit()
+                .or(end::lapseBeforeRelease)
+                .orElse(mayHaveCrashed ? RELEASED_OR_CRASHED : new Verdict(Kind.RELEASED, ""));
+    }
 
     /** Empty if the lease has no limit. */
     static Optional<Instant> lastLookAt(LeaseRecord record) {
@@ -54,7 +76,7 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
         }
         boolean isFollowedByItsHold =
                 LeaseRules.isMinimumHold(record) && record.holder().equals(old().holder());
-        return isFollowedByItsHold ? atLimit() : atLimit().or(() -> Optional.of(ofEndedLease()));
+        return atLimit().or(() -> isFollowedByItsHold ? lapseBeforeRelease() : Optional.of(ofEndedLease()));
     }
 
     Optional<Verdict> revocation() {
@@ -69,7 +91,7 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
     }
 
     private Optional<Verdict> ofSameLease() {
-        long silent = nanos - before.beatNanos();
+        long silent = nanos - before.heartbeat().seenNanos();
         if (record.term() > record.grantedTerm()) {
             return Optional.of(new Verdict(
                     Kind.FENCED, "term " + record.term() + " was published, and its term is " + old().term()));
@@ -79,7 +101,7 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
         boolean isExpired = record.beat() == old().beat()
                 && record.expiresAt().equals(old().expiresAt())
                 && silent >= record.lasts().toNanos();
-        return isExpired ? Optional.of(lapse(noHeartbeatFor(silent))) : Optional.empty();
+        return isExpired ? Optional.of(lapse(noHeartbeatUntil(nanos))) : Optional.empty();
     }
 
     /** Empty if the lease was gone before its limit. */
@@ -95,9 +117,9 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
     /** A takeover needs a lease that was silent for its ttl, in which a holder sends five heartbeats. Only {@code file:} and the holder's own name need less. */
     private Verdict ofEndedLease() {
         if (record.generation() == old().generation() || record.lastReleased().equals(old().leaseId())) {
-            return new Verdict(
-                    Kind.RELEASED,
-                    record.reservedFor().map(to -> "handed over to " + to).orElse(""));
+            String successor =
+                    record.reservedFor().map(to -> "handed over to " + to).orElse("");
+            return lapseBeforeRelease().orElse(new Verdict(Kind.RELEASED, successor));
         }
         String next = "; taken over by " + record.holder().map(HolderId::text).orElse("somebody");
         if (before.isHolderGone()) {
@@ -106,17 +128,33 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
             return lapse("its process has crashed, or has handed over just before its end" + next);
         }
         long ttl = old().lasts().toNanos();
-        long silentAtLeast = before.readNanos() - before.beatNanos();
-        if (nanos - before.beforeNanos() >= ttl) {
-            return silentAtLeast >= ttl / 2
-                    ? lapse(noHeartbeatFor(silentAtLeast) + next)
-                    : new Verdict(Kind.ENDED, "released or expired, between two looks");
-        } else if (!old().process().map(LocalProcesses::isRunning).orElse(true)) {
-            return new Verdict(Kind.ENDED, "released or crashed, between two looks");
+        long silentAtLeast = before.readNanos() - before.heartbeat().seenNanos();
+        if (nanos - before.heartbeat().beforeNanos() >= ttl) {
+            return silentAtLeast >= ttl / 2 ? lapse(noHeartbeatUntil(before.readNanos()) + next) : RELEASED_OR_EXPIRED;
+        } else if (mayProcessHaveEnded()) {
+            return RELEASED_OR_CRASHED;
         }
         return record.holder().equals(old().holder())
                 ? new Verdict(Kind.ENDED, "released, or reclaimed under the same name, between two looks")
-                : new Verdict(Kind.RELEASED, "");
+                : lapseBeforeRelease().orElse(new Verdict(Kind.RELEASED, ""));
+    }
+
+    private boolean mayProcessHaveEnded() {
+        return !old().process().map(LocalProcesses::isRunning).orElse(true);
+    }
+
+    /** A holder also releases a lease that it has lost. Empty if the heartbeats show that the lease was valid until then. */
+    private Optional<Verdict> lapseBeforeRelease() {
+        Heartbeat last = before.heartbeat();
+        // a release keeps the last heartbeat, unless it reserves the key or grants it
+        boolean keepsHeartbeat = record.generation() == old().generation()
+                && record.reservedFor().isEmpty();
+        if (keepsHeartbeat && Heartbeat.isBetween(old(), record)) {
+            last = last.next(old(), before.readNanos(), record, now, nanos);
+        } else if (before.readNanos() - last.seenNanos() >= Heartbeat.validityNanos(old())) {
+            return Optional.of(lapse(noHeartbeatUntil(before.readNanos())));
+        }
+        return last.mayHaveLapsedBy(old(), nanos) ? Optional.of(RELEASED_OR_EXPIRED) : Optional.empty();
     }
 
     /** A release grants the key to the first waiter, which works only after it has confirmed that. */
@@ -133,7 +171,8 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
                 && record.leaseId().filter(id -> old().placeOf(id).isPresent()).isPresent();
     }
 
-    private static String noHeartbeatFor(long nanos) {
-        return "no heartbeat for " + Durations.text(Duration.ofNanos(nanos).truncatedTo(ChronoUnit.SECONDS));
+    private String noHeartbeatUntil(long endNanos) {
+        Duration silence = Duration.ofNanos(endNanos - before.heartbeat().sentNanos());
+        return "no heartbeat for " + Durations.text(silence.truncatedTo(ChronoUnit.SECONDS));
     }
 }

@@ -33,7 +33,7 @@ public final class LeaseMonitor {
     /** How long changes are remembered. */
     static final Duration MEMORY = Duration.ofHours(1);
 
-    /** How many changes are remembered: so many losses, and as many others. */
+    /** How many changes are remembered: so many losses, as many unclear ends, and as many others. */
     static final int MAX_CHANGES = 1_000;
 
     /** The attribute in which {@code exec} stores its {@code --at-most-for}. A release does not say why it came. */
@@ -44,6 +44,9 @@ public final class LeaseMonitor {
     /** Also of keys whose records are damaged now: they may be readable again. */
     private final Map<String, Seen> seen = new HashMap<>();
 
+    /** Held leases that the server has lost. Their holders may write them back during the grace period. */
+    private final Map<String, Seen> awaited = new HashMap<>();
+
     private final Map<String, InvalidLeaseRecordException> unreadable = new HashMap<>();
 
     /** When to read a key once more, just before its lease reaches its limit. */
@@ -53,6 +56,7 @@ public final class LeaseMonitor {
     private final Set<String> shown = new HashSet<>();
 
     private final Deque<Change> losses = new ArrayDeque<>();
+    private final Deque<Change> unclearEnds = new ArrayDeque<>();
     private final Deque<Change> others = new ArrayDeque<>();
 
     /** By minutes since 1970. */
@@ -104,8 +108,6 @@ public final class LeaseMonitor {
      * What is known of a key.
      *
      * @param since when its last grant, release or revocation was seen
-     * @param beatNanos the first poll that showed its last heartbeat
-     * @param beforeNanos the poll before that one: the heartbeat was sent later
      * @param isLost whether the loss of this lease has been reported
      * @param readNanos the last poll that showed it
      * @param isHolderGone whether the process that it names had ended by then
@@ -113,8 +115,7 @@ public final class LeaseMonitor {
     public record Seen(
             LeaseRecord record,
             Instant since,
-            long beatNanos,
-            long beforeNanos,
+            Heartbeat heartbeat,
             boolean isLost,
             Instant readAt,
             long readNanos,
@@ -123,6 +124,11 @@ public final class LeaseMonitor {
         /** As it was read. A lease does not become overdue while the store is away, or while other keys are read. */
         public RecordView view() {
             return new RecordView(record, readAt, "", isHolderGone);
+        }
+
+        /** Whether somebody works under its lease, as far as the polls have shown. */
+        private boolean isAtWork() {
+            return record.namesLease() && !LeaseRules.isMinimumHold(record) && !isLost;
         }
     }
 
@@ -135,18 +141,13 @@ public final class LeaseMonitor {
             List<Seen> keys,
             List<InvalidLeaseRecordException> unreadable,
             List<Change> losses,
+            List<Change> unclearEnds,
             List<Change> others,
             Map<Long, Integer> lossesPerMinute,
             List<Outage> outages,
             Optional<Instant> firstPoll,
             Optional<Instant> lastPoll,
-            boolean hasAllKeys) {
-
-        /** How many leases have ended without a sign of how. */
-        public long unclearEnds() {
-            return others.stream().filter(change -> change.kind() == Kind.ENDED).count();
-        }
-    }
+            boolean hasAllKeys) {}
 
     /** The provider is asked for a page. */
     public synchronized void begin(Instant now) {
@@ -177,12 +178,7 @@ public final class LeaseMonitor {
             List<LeaseRecord> records, List<InvalidLeaseRecordException> damaged, Instant now, long nanos) {
         answered(now, nanos);
         for (LeaseRecord record : records) {
-            Seen before = seen.get(record.key());
-            if (before == null && hasSeenAll) {
-                before = new Seen(
-                        LeaseRecord.neverUsed(record.key()), now, nanos, nanos, false, now, lastPollNanos, false);
-            }
-            seen.put(record.key(), before == null ? found(record, now, nanos) : compare(before, record, now, nanos));
+            seen.put(record.key(), follow(record, now, nanos));
             lastLooks.compute(
                     record.key(),
                     (key, old) ->
@@ -200,18 +196,41 @@ public final class LeaseMonitor {
     public synchronized void sawAll(Instant now, long nanos) {
         answered(now, nanos);
         seen.forEach((key, before) -> {
-            if (!shown.contains(key)
-                    && before.record().namesLease()
-                    && !LeaseRules.isMinimumHold(before.record())
-                    && !before.isLost()) {
-                report(now, Kind.DELETED, before.record(), "its record was deleted");
+            if (!shown.contains(key) && before.isAtWork()) {
+                sawNoRecord(before, now, nanos);
             }
         });
+        reportLeasesNotWrittenBack(now);
         seen.keySet().retainAll(shown);
         unreadable.keySet().retainAll(shown);
         shown.clear();
         lastPollNanos = pollNanos;
         hasSeenAll = true;
+    }
+
+    private void sawNoRecord(Seen before, Instant now, long nanos) {
+        LeaseRecord old = before.record();
+        if (mayBeOfFormerServer(before)) {
+            awaited.put(old.key(), before);
+        } else {
+            LeaseEnd.Verdict verdict = LeaseEnd.ofDeletedRecord(before, now, nanos);
+            report(now, verdict.kind(), old, verdict.detail());
+        }
+    }
+
+    /** Whether the server may have lost what was read, because a grace period has begun since. */
+    private boolean mayBeOfFormerServer(Seen before) {
+        return grace.filter(notice -> notice.began().isAfter(before.readAt())).isPresent();
+    }
+
+    private void reportLeasesNotWrittenBack(Instant now) {
+        for (Seen lost : List.copyOf(awaited.values())) {
+            LeaseRecord old = lost.record();
+            if (grace.filter(notice -> notice.holdsUp(old.ttl(), now)).isEmpty()) {
+                awaited.remove(old.key());
+                report(now, Kind.ENDED, old, "the server has lost it, and its holder was not seen to write it back");
+            }
+        }
     }
 
     private void answered(Instant now, long nanos) {
@@ -247,13 +266,41 @@ public final class LeaseMonitor {
         return due;
     }
 
+    private Seen follow(LeaseRecord record, Instant now, long nanos) {
+        String key = record.key();
+        Seen before = awaited.getOrDefault(key, seen.get(key));
+        if (before == null) {
+            LeaseRecord unused = LeaseRecord.neverUsed(key);
+            Heartbeat none = Heartbeat.first(unused, nanos, now, nanos);
+            return hasSeenAll
+                    ? compare(new Seen(unused, now, none, false, now, lastPollNanos, false), record, now, nanos)
+                    : found(record, now, nanos);
+        } else if (grace.isPresent() && isOlder(record, before.record())) {
+            if (before.isAtWork()) {
+                awaited.put(key, before);
+            }
+            Seen older = found(record, now, nanos);
+            // the end of a lease that the server brings back has been listed
+            return new Seen(record, now, older.heartbeat(), true, now, nanos, older.isHolderGone());
+        }
+        awaited.remove(key);
+        return compare(before, record, now, nanos);
+    }
+
+    /** Whether the record lacks the last grant or the last release of the other. */
+    private static boolean isOlder(LeaseRecord record, LeaseRecord other) {
+        return record.generation() < other.generation()
+                || (record.generation() == other.generation() && record.namesLease() && !other.namesLease());
+    }
+
     /** What was lost before the first poll is not reported. */
     private static Seen found(LeaseRecord record, Instant now, long nanos) {
         Duration left = Duration.between(now, record.expiresAt());
         RecordView view = new RecordView(record, now);
         boolean isLost = view.isOver() || !view.stateInJson().equals("held");
         long beforeNanos = isLost ? nanos : nanos - record.lasts().minus(left).toNanos();
-        return new Seen(record, now, nanos, beforeNanos, isLost, now, nanos, view.isHolderGone());
+        Heartbeat heartbeat = Heartbeat.first(record, beforeNanos, now, nanos);
+        return new Seen(record, now, heartbeat, isLost, now, nanos, view.isHolderGone());
     }
 
     private Seen compare(Seen before, LeaseRecord record, Instant now, long nanos) {
@@ -270,11 +317,14 @@ public final class LeaseMonitor {
                     .ifPresent(found -> list(now, found.kind(), old, found.detail())); // its loss has been counted
         }
         if (LeaseRules.isMinimumHold(record) && !isSameLease) {
-            report(
-                    now,
-                    Kind.RELEASED,
-                    record,
-                    "a minimum hold keeps the key taken for " + Durations.rounded(record.ttl()));
+            boolean isAfterLoss = isLost && record.generation() == old.generation() + 1;
+            if (!isAfterLoss) {
+                report(
+                        now,
+                        Kind.RELEASED,
+                        record,
+                        "a minimum hold keeps the key taken for " + Durations.rounded(record.ttl()));
+            }
         } else if (record.generation() > old.generation()) {
             boolean isNext = record.generation() == old.generation() + 1 || old.generation() == 0;
             report(
@@ -283,20 +333,28 @@ public final class LeaseMonitor {
                     record,
                     "token " + token(record) + (isNext ? "" : "; those after " + token(old) + " were not seen"));
             if (!record.namesLease()) {
-                report(now, Kind.RELEASED, record, "between two looks");
+                // no poll has shown this lease, so it is no sign of trouble
+                boolean mayHaveLapsed =
+                        Heartbeat.first(record, before.readNanos(), now, nanos).mayHaveLapsedBy(record, nanos);
+                add(others, change(now, mayHaveLapsed ? Kind.ENDED : Kind.RELEASED, record, "between two looks"));
             }
         }
-        boolean isSilent =
-                isSameLease && record.beat() == old.beat() && record.expiresAt().equals(old.expiresAt());
         return new Seen(
                 record,
                 isSameLease && record.revoked().equals(old.revoked()) ? before.since() : now,
-                isSilent ? before.beatNanos() : nanos,
-                isSilent ? before.beforeNanos() : before.readNanos(),
+                isSameLease
+                        ? heartbeatOfSameLease(before, record, now, nanos)
+                        : Heartbeat.first(record, before.readNanos(), now, nanos),
                 isSameLease && isLost,
                 now,
                 nanos,
                 new RecordView(record, now).isHolderGone());
+    }
+
+    private static Heartbeat heartbeatOfSameLease(Seen before, LeaseRecord record, Instant now, long nanos) {
+        return Heartbeat.isBetween(before.record(), record)
+                ? before.heartbeat().next(before.record(), before.readNanos(), record, now, nanos)
+                : before.heartbeat();
     }
 
     private static String token(LeaseRecord record) {
@@ -311,16 +369,30 @@ public final class LeaseMonitor {
     }
 
     private void list(Instant now, Kind kind, LeaseRecord lease, String detail) {
-        String holder = lease.holder().map(HolderId::text).orElse("-");
-        Deque<Change> changes = kind.isLoss() ? losses : others;
-        changes.addFirst(new Change(now, kind, lease.key(), holder, detail));
+        Change change = change(now, kind, lease, detail);
+        if (kind == Kind.ENDED) {
+            // a process that takes one key again and again would fill the list
+            unclearEnds.removeIf(earlier -> earlier.equals(change(earlier.at(), kind, lease, detail)));
+            add(unclearEnds, change);
+        } else {
+            add(kind.isLoss() ? losses : others, change);
+        }
+    }
+
+    private static Change change(Instant at, Kind kind, LeaseRecord lease, String detail) {
+        return new Change(
+                at, kind, lease.key(), lease.holder().map(HolderId::text).orElse("-"), detail);
+    }
+
+    private static void add(Deque<Change> changes, Change change) {
+        changes.addFirst(change);
         if (changes.size() > MAX_CHANGES) {
             changes.removeLast();
         }
     }
 
     private void forget(Instant before) {
-        for (Deque<Change> changes : List.of(losses, others)) {
+        for (Deque<Change> changes : List.of(losses, unclearEnds, others)) {
             while (!changes.isEmpty() && changes.getLast().at().isBefore(before)) {
                 changes.removeLast();
             }
@@ -349,6 +421,7 @@ public final class LeaseMonitor {
                             .toList(),
                     List.copyOf(unreadable.values()),
                     List.copyOf(losses),
+                    List.copyOf(unclearEnds),
                     List.copyOf(others),
                     Map.copyOf(lossesPerMinute),
                     List.copyOf(outages),

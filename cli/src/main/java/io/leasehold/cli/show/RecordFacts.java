@@ -57,6 +57,8 @@ final class RecordFacts {
             add("Time left", why + "; the key can be taken");
         } else if ((isTaken || view.state().equals("reserved")) && !view.isOver()) {
             add("Time left", between(view.now(), end));
+        } else if (view.state().equals("free") && view.mayBeWatchedFirst()) {
+            add("Next caller", "gets the key, on some stores after watching it for one ttl");
         }
     }
 

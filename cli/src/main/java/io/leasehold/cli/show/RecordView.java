@@ -64,6 +64,13 @@ public record RecordView(LeaseRecord record, Instant now, String damage, boolean
         return isOver() && record.reservedFor().isEmpty();
     }
 
+    /** Whether a lease or a reservation is over only by the clock of this host. On some stores, the next caller then watches it for one ttl first. */
+    public boolean mayBeWatchedFirst() {
+        return LeaseRules.signOfLife(record).isPresent()
+                && !isHolderGone
+                && !record.expiresAt().isAfter(now);
+    }
+
     /** As {@link #stateInJson}, but a job that has finished does not look like one that runs or has died, and a revoked lease comes to an end. */
     public String state() {
         String plain = stateInJson();
@@ -75,8 +82,11 @@ public record RecordView(LeaseRecord record, Instant now, String damage, boolean
         return isOver() ? "overdue" : plain;
     }
 
-    /** For a table, in which {@code overdue} alone does not tell what a caller would find. */
+    /** For a table, in which {@code overdue} or {@code free} alone does not tell what a caller would find. */
     String holderWithHint() {
+        if (state().equals("free") && mayBeWatchedFirst()) {
+            return holder() + " (the next caller may wait one ttl)";
+        }
         return holder() + (state().equals("overdue") && canBeTaken() ? " (can be taken)" : "");
     }
 

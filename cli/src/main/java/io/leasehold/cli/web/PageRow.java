@@ -74,6 +74,7 @@ record PageRow(
         heldSince().ifPresent(since -> fields.put("heldSince", since));
         if (recipe.isEmpty()) {
             fields.put("shownWaiters", views.get(0).waitersWithHints());
+            fields.put("mayBeWatchedFirst", views.get(0).mayBeWatchedFirst());
         }
         return fields;
     }

@@ -50,7 +50,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -333,10 +332,13 @@ public final class UiCommand extends ProviderCommand {
                 .filter(row -> state.isEmpty() || row.state().equals(state))
                 .sorted(PageRow.order(query.getOrDefault("sort", "")))
                 .toList();
-        List<Change> changes = Stream.concat(
-                        result.losses().stream(), query.containsKey("all") ? result.others().stream() : Stream.empty())
-                .sorted(Comparator.comparing(Change::at).reversed())
-                .toList();
+        // the losses come first, so that unclear ends do not hide them
+        List<Change> changes = new ArrayList<>(result.losses());
+        changes.addAll(result.unclearEnds());
+        if (query.containsKey("all")) {
+            changes.addAll(result.others());
+            changes.sort(Comparator.comparing(Change::at).reversed());
+        }
 
         Map<String, Object> answer = new LinkedHashMap<>();
         answer.put("provider", providerName);
@@ -364,7 +366,7 @@ public final class UiCommand extends ProviderCommand {
         keys.stream()
                 .filter(row -> row.key().equals(query.get("open")))
                 .forEach(row -> answer.put("opened", row.fields()));
-        answer.put("unclearEnds", result.unclearEnds());
+        answer.put("unclearEnds", result.unclearEnds().size());
         answer.put("changes", changes.size());
         answer.put("latest", changes.stream().limit(limit(query, "changes", 5)).toList());
         answer.put("lossesPerMinute", result.lossesPerMinute());

@@ -6,16 +6,22 @@ import io.leasehold.HolderId;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseRecord.Revocation;
+import io.leasehold.LeaseRecord.Waiter;
 import io.leasehold.LeaseSpec;
 import io.leasehold.cli.show.LeaseMonitor.Change;
 import io.leasehold.cli.show.LeaseMonitor.Outage;
+import io.leasehold.cli.show.LeaseMonitor.Seen;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What happened is told from two records alone. A look comes every two seconds; the ttl is ten. */
 class LeaseMonitorTest {
@@ -59,7 +65,9 @@ class LeaseMonitorTest {
 
     private List<String> told() {
         return java.util.stream.Stream.of(
-                        monitor.result().others(), monitor.result().losses())
+                        monitor.result().others(),
+                        monitor.result().unclearEnds(),
+                        monitor.result().losses())
                 .flatMap(List::stream)
                 .map(change -> (change.kind() + " " + change.holder() + " " + change.detail()).strip())
                 .toList();
@@ -234,7 +242,7 @@ class LeaseMonitorTest {
         look(held);
         look(held.toBuilder().free().lastReleased(ANNS).build());
         assertThat(told()).singleElement().asString().startsWith("ENDED ann released, or stopped at its limit of 3s");
-        assertThat(monitor.result().unclearEnds()).isOne();
+        assertThat(monitor.result().unclearEnds()).hasSize(1);
     }
 
     @Test
@@ -270,5 +278,221 @@ class LeaseMonitorTest {
                 .singleElement()
                 .asString()
                 .contains("limit of 5s");
+    }
+
+    private static LeaseRecord released(LeaseRecord record) {
+        return record.toBuilder().free().lastReleased(ANNS).build();
+    }
+
+    private static LeaseRecord shortLived(LeaseRecord record) {
+        return record.toBuilder().attributes(Map.of(LeaseSpec.SHORT_LIVED, "")).build();
+    }
+
+    /** The first look shows the grant, and the others show no heartbeat. */
+    private LeaseRecord silentFor(int looks, LeaseRecord record) {
+        for (int i = 0; i < looks; i++) {
+            look(record);
+        }
+        return record;
+    }
+
+    @Test
+    void theNormalEndOfAShortLivedKeyIsNoLoss() {
+        look(shortLived(grant(1, ANNS, "ann")));
+        look();
+        assertThat(told()).containsExactly("RELEASED ann");
+        assertThat(monitor.result().lossesPerMinute()).isEmpty();
+    }
+
+    @Test
+    void aShortLivedKeyWhoseHolderWasSilentForItsValidityIsALoss() {
+        silentFor(5, shortLived(grant(1, ANNS, "ann")));
+        look();
+        assertThat(told()).containsExactly("EXPIRED ann no heartbeat for 8 s");
+    }
+
+    @Test
+    void aShortLivedKeyWithAWaiterMayHaveOutlivedACrash() {
+        Waiter bob = new Waiter(BOBS, HolderId.of("bob"), Duration.ofSeconds(10), Optional.empty(), "", Map.of());
+        look(shortLived(grant(1, ANNS, "ann")).toBuilder()
+                .process("linux:another:1:1:7:7")
+                .queue(List.of(bob))
+                .build());
+        look();
+        assertThat(told()).containsExactly("ENDED ann released or crashed, between two looks");
+    }
+
+    @Test
+    void aShortLivedKeyThatHasOutlivedItsHoldersProcessIsALoss() {
+        LeaseRecord held = shortLived(grant(1, ANNS, "ann"));
+        Seen withoutHolder = new Seen(held, START, Heartbeat.first(held, 0, START, 0), false, START, 0, true);
+        assertThat(LeaseEnd.ofDeletedRecord(withoutHolder, START, 0).detail()).contains("its process has ended");
+    }
+
+    @Test
+    void aShortLivedKeyThatVanishesAroundItsLimitIsNotCalledReleased() {
+        silentFor(
+                2,
+                grant(1, ANNS, "ann").toBuilder()
+                        .attributes(Map.of(LeaseMonitor.LIMIT, "3s", LeaseSpec.SHORT_LIVED, ""))
+                        .build());
+        look();
+        assertThat(told()).singleElement().asString().startsWith("ENDED ann released, or stopped at its limit");
+    }
+
+    /** The validity is eight seconds. */
+    @ParameterizedTest
+    @CsvSource({
+        "3, RELEASED ann",
+        "4, 'ENDED ann released or expired, between two looks'",
+        "5, EXPIRED ann no heartbeat for 8 s"
+    })
+    void aReleaseIsJudgedByTheSilenceBeforeIt(int looks, String verdict) {
+        look(released(silentFor(looks, grant(1, ANNS, "ann"))));
+        assertThat(told()).containsExactly(verdict);
+    }
+
+    @Test
+    void aHandOverAfterALongSilenceIsALoss() {
+        silentFor(5, grant(1, ANNS, "ann"));
+        look(grant(2, BOBS, "bob").toBuilder().lastReleased(ANNS).build());
+        assertThat(told()).containsExactly("GRANTED bob token 1-2", "EXPIRED ann no heartbeat for 8 s");
+    }
+
+    @Test
+    void aGrantToAnotherAroundTheEndOfTheValidityIsNotCalledARelease() {
+        silentFor(4, grant(1, ANNS, "ann"));
+        look(grant(2, BOBS, "bob"));
+        assertThat(told()).containsExactly("GRANTED bob token 1-2", "ENDED ann released or expired, between two looks");
+    }
+
+    @Test
+    void aMinimumHoldAfterALongSilenceDoesNotMakeItARelease() {
+        silentFor(5, grant(1, ANNS, "ann"));
+        look(grant(2, BOBS, "ann").toBuilder()
+                .attributes(Map.of(LeaseSpec.MINIMUM_HOLD, ""))
+                .build());
+        assertThat(told()).containsExactly("EXPIRED ann no heartbeat for 8 s");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHeartbeatThatAHangingStoreAppliesLateDoesNotCount(boolean isSeenBeforeTheRelease) {
+        LeaseRecord held = silentFor(1, grant(1, ANNS, "ann"));
+        seconds = 4;
+        LeaseRecord late = beat(held);
+        seconds = 9;
+        if (isSeenBeforeTheRelease) {
+            look(late);
+        }
+        look(released(late));
+        assertThat(told()).containsExactly("ENDED ann released or expired, between two looks");
+    }
+
+    @Test
+    void heartbeatsBetweenTwoDistantLooksShowARelease() {
+        LeaseRecord held = silentFor(1, grant(1, ANNS, "ann"));
+        for (seconds = 2; seconds < 60; seconds += 2) {
+            held = beat(held);
+        }
+        look(released(held));
+        assertThat(told()).containsExactly("RELEASED ann");
+    }
+
+    @Test
+    void aHoldersWrongClockMakesNoLoss() {
+        assertThat(afterALongLease(record -> record)).isEmpty();
+        LeaseRecord behind = beat(monitor.result().keys().getFirst().record()).toBuilder()
+                .expiresAt(START.minusSeconds(3_600))
+                .build();
+        look(behind);
+        look(released(behind));
+        assertThat(told()).containsExactly("RELEASED ann");
+    }
+
+    @Test
+    void aLeaseThatNoLookHasShownIsCalledReleasedOnlyIfItHadNoTimeToExpire() {
+        look();
+        look(released(grant(1, ANNS, "ann")));
+        LeaseRecord unseen = released(grant(2, BOBS, "bob"));
+        seconds += 60;
+        look(unseen);
+        assertThat(told()).contains("RELEASED ann between two looks", "ENDED bob between two looks");
+        assertThat(monitor.result().unclearEnds()).isEmpty();
+    }
+
+    @Test
+    void aSilenceIsCountedFromItsHeartbeatAlsoAfterAnOutage() {
+        LeaseRecord last = beat(silentFor(1, grant(1, ANNS, "ann")));
+        seconds = 42;
+        silentFor(6, last);
+        assertThat(told()).containsExactly("EXPIRED ann no heartbeat for 50 s");
+    }
+
+    @Test
+    void unclearEndsOutlastGrantsAndAreListedOnceForEachHolder() {
+        for (int i = 1; i <= 3; i++) {
+            look(grant(i, new LeaseId(1, i), "ann"));
+        }
+        for (int i = 4; i < LeaseMonitor.MAX_CHANGES; i++) {
+            look(grant(i, new LeaseId(1, i), "h" + i));
+        }
+        assertThat(monitor.result().unclearEnds()).map(Change::holder).containsExactly("ann");
+    }
+
+    private void beginGracePeriod() {
+        monitor.sawGracePeriod(Optional.of(new GraceNotice(START.plusSeconds(seconds), LeaseSpec.DEFAULT_TTL)));
+    }
+
+    /** After a restart the server has no record, and after a failover an older one. */
+    private LeaseRecord[] lostGrant(boolean isFailover) {
+        return isFailover
+                ? new LeaseRecord[] {grant(1, BOBS, "bob").toBuilder().free().build()}
+                : new LeaseRecord[0];
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGrantThatIsWrittenBackHasNeverEnded(boolean isFailover) {
+        LeaseRecord held = silentFor(1, grant(2, ANNS, "ann"));
+        beginGracePeriod();
+        look(lostGrant(isFailover));
+        for (int i = 0; i < 10; i++) {
+            held = beat(held);
+            look(held);
+        }
+        assertThat(told()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGrantThatIsNotWrittenBackIsListedAfterTheGracePeriod(boolean isFailover) {
+        look(shortLived(grant(2, ANNS, "ann")));
+        beginGracePeriod();
+        for (int i = 0; i < 5; i++) {
+            look(lostGrant(isFailover));
+        }
+        assertThat(told()).isEmpty();
+        look(lostGrant(isFailover));
+        look(lostGrant(isFailover));
+        assertThat(told())
+                .containsExactly("ENDED ann the server has lost it, and its holder was not seen to write it back");
+    }
+
+    @Test
+    void aRecordThatIsDeletedDuringAGracePeriodIsALoss() {
+        beginGracePeriod();
+        look(grant(1, ANNS, "ann"));
+        look();
+        assertThat(told()).containsExactly("DELETED ann its record was deleted");
+    }
+
+    @Test
+    void aLeaseWhoseReleaseTheServerHasLostDoesNotEndAgain() {
+        LeaseRecord held = silentFor(1, grant(1, ANNS, "ann"));
+        look(released(held));
+        beginGracePeriod();
+        silentFor(10, held);
+        assertThat(told()).containsExactly("RELEASED ann");
     }
 }

@@ -101,4 +101,21 @@ class RecordViewTest {
         assertThat(facts(hold)).contains("State: minimum-hold").endsWith("Time left: 6 s", "Fencing token: 1-6");
         assertThat(view(hold).fields()).containsEntry("token", "00000000000000000001-00000000000000000007");
     }
+
+    @Test
+    void aKeyThatIsFreeOnlyByOurClockDoesNotPromiseItselfToTheNextCaller() {
+        LeaseRecord over = HELD.toBuilder().expiresAt(NOW).build();
+        LeaseRecord revoked = over.toBuilder()
+                .revoked(new Revocation(new LeaseId(1, 2), "bob", "why", NOW))
+                .build();
+        LeaseRecord reserved =
+                over.toBuilder().free().reservedFor(HolderId.of("bob")).build();
+        for (LeaseRecord record : List.of(revoked, reserved)) {
+            assertThat(view(record).holderWithHint()).isEqualTo("ann (the next caller may wait one ttl)");
+            assertThat(facts(record))
+                    .contains("State: free", "Next caller: gets the key, on some stores after watching it for one ttl");
+        }
+        assertThat(new RecordView(revoked, NOW, "", true).holderWithHint()).isEqualTo("ann");
+        assertThat(view(revoked.toBuilder().free().build()).holderWithHint()).isEqualTo("ann");
+    }
 }
