@@ -125,6 +125,14 @@ function want(change) {
   look();
 }
 
+function followAddress() {
+  const inAddress = new URLSearchParams(location.hash.slice(1));
+  IN_ADDRESS.forEach(name => { wanted[name] = inAddress.get(name) ?? ''; });
+  $('find').value = wanted.find;
+  $('sort').value = wanted.sort;
+  look();
+}
+
 function show() {
   fill($('provider'), last.provider + (last.prefix && ', keys that start with ' + last.prefix), () =>
     [foreign(last.provider), ...(last.prefix ? [', keys that start with ', foreign(last.prefix)] : [])]);
@@ -138,7 +146,7 @@ function show() {
 
 /** Why the data are old; empty if they are not. */
 function problem() {
-  if (unreachableSince) return 'No answer from “leasehold ui” since ' + clock(unreachableSince + ahead) + '. What you see is old.';
+  if (unreachableSince) return 'No answer from “leasehold ui” since ' + clock(unreachableSince + ahead) + '. What you see is old, and the search and the filters do not work.';
   if (!last?.outage) return '';
   return (last.lastLook ? 'The store has not answered since ' + clock(Date.parse(last.outage.from)) + '. What you see is from ' + clock(Date.parse(last.lastLook))
     : 'The store has not answered yet') + '. (' + last.outage.why + ')';
@@ -228,7 +236,7 @@ function showChanges() {
   fill($('changes'), JSON.stringify(last.latest), () => last.latest.map(change => element('li', '',
     element('time', '', clock(Date.parse(change.at))),
     element('span', 'state ' + change.kind, change.kind),
-    element('span', 'clamp', foreign(change.key)),
+    Object.assign(element('span', '', foreign(withoutMiddle(change.key))), { title: change.key }),
     element('span', 'clamp three', foreign(change.holder), change.detail && element('span', 'aside', ' – ', foreign(change.detail))))));
   const hidden = last.changes - last.latest.length;
   $('more-changes').hidden = hidden === 0 && wanted.changes === 5;
@@ -298,6 +306,8 @@ function find(text) {
   want({ find: text });
 }
 
+const rowsInAllStates = () => Object.values(last.states).reduce((sum, count) => sum + count, 0);
+
 function showRows() {
   const body = $('rows');
   const focused = document.activeElement;
@@ -318,7 +328,8 @@ function showRows() {
   $('none').hidden = last.found > 0;
   fill($('none'), !last.lastLook ? 'Waiting for the store.' : !last.hasAllKeys ? 'Still reading the keys.'
     : last.keys === 0 && graceLeft() ? 'The store shows no keys. Holders can still write theirs back.'
-    : last.keys === 0 ? 'The store has no keys. One appears as soon as somebody locks it, as with “leasehold exec KEY -- COMMAND”.' : 'No key fits.');
+    : last.keys === 0 ? 'The store has no keys. One appears as soon as somebody locks it, as with “leasehold exec KEY -- COMMAND”.'
+    : rowsInAllStates() ? 'No key fits in the state “' + wanted.state + '”. Other states have ' + plural(rowsInAllStates(), 'row', 'rows') + '.' : 'No key fits.');
   const hidden = last.found - last.leases.length;
   $('more').hidden = hidden <= 0;
   fill($('more'), 'Show more of ' + plural(last.found, 'row', 'rows'));
@@ -328,7 +339,7 @@ function showRows() {
 function showTimes() {
   if (!last) return;
   showGracePeriod();
-  const allRows = Object.values(last.states).reduce((sum, count) => sum + count, 0);
+  const allRows = rowsInAllStates();
   const inRows = !wanted.find && allRows !== last.keys ? ' in ' + plural(allRows, 'row', 'rows') : ''; // a recipe has one row
   fill($('updated'), last.lastLook ? plural(last.keys, 'key', 'keys') + inRows + (last.hasAllKeys ? '' : ' so far')
     + ', updated at ' + clock(Date.parse(last.lastLook)) : '');
@@ -485,8 +496,5 @@ $('change').addEventListener('submit', change);
 document.addEventListener('visibilitychange', look);
 setInterval(showTimes, 1000);
 $('meanings').append(...Object.entries(MEANINGS).flatMap(([state, meaning]) => [element('dt', 'state ' + state, state), element('dd', '', meaning)]));
-const inAddress = new URLSearchParams(location.hash.slice(1));
-IN_ADDRESS.forEach(name => { wanted[name] = inAddress.get(name) ?? ''; });
-$('find').value = wanted.find;
-$('sort').value = wanted.sort;
-look();
+addEventListener('hashchange', followAddress);
+followAddress();

@@ -184,18 +184,21 @@ public final class Console {
             Thread.currentThread().interrupt();
         }
         String name = e.getClass().getSimpleName().replaceFirst("Exception$", "");
-        boolean isOutage = e instanceof LeaseUnavailableException || e instanceof LeaseOutcomeUnknownException;
-        tell(
-                store.filter(any -> isOutage)
-                        .map(only -> OutageMessage.of(e, only))
-                        .orElseGet(() -> message(e)),
-                Map.of("error", name, "exitCode", exitCode));
+        tell(reasonOf(e), Map.of("error", name, "exitCode", exitCode));
         if (isDebug()) {
             StringWriter trace = new StringWriter();
             e.printStackTrace(new PrintWriter(trace));
             err.print(TerminalText.escapeLines(Secrets.maskMessage(withoutSecretArguments(trace.toString()))));
         }
         return exitCode;
+    }
+
+    /** What {@link #report} says of an error. It may have credentials, which {@link #tell} leaves out. */
+    public String reasonOf(Exception e) {
+        boolean isOutage = e instanceof LeaseUnavailableException || e instanceof LeaseOutcomeUnknownException;
+        return store.filter(any -> isOutage)
+                .map(only -> OutageMessage.of(e, only))
+                .orElseGet(() -> message(e));
     }
 
     /** Whether the user has asked for stack traces and logs. */

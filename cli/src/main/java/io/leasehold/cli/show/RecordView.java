@@ -3,6 +3,7 @@ package io.leasehold.cli.show;
 import io.leasehold.FencingToken;
 import io.leasehold.HolderId;
 import io.leasehold.InvalidLeaseRecordException;
+import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
 import io.leasehold.local.LocalProcesses;
 import io.leasehold.recipe.RecipeKey;
@@ -27,6 +28,13 @@ public record RecordView(LeaseRecord record, Instant now, String damage, boolean
 
     public RecordView(LeaseRecord record, Instant now) {
         this(record, now, "", !LeaseRules.isMinimumHold(record) && isGone(record.process()));
+    }
+
+    /** Leaves out the record of the cleanup, which is no key of an application. */
+    public static List<LeaseRecord> ofApplications(List<LeaseRecord> records) {
+        return records.stream()
+                .filter(record -> !record.key().equals(LeaseAdmin.CLEANUP))
+                .toList();
     }
 
     static boolean isGone(Optional<String> process) {

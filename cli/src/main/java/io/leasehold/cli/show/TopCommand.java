@@ -2,6 +2,7 @@ package io.leasehold.cli.show;
 
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseClock;
+import io.leasehold.LeaseRecord;
 import io.leasehold.cli.base.Arguments;
 import io.leasehold.cli.base.ExitCode;
 import io.leasehold.cli.base.ProviderCommand;
@@ -79,7 +80,8 @@ public final class TopCommand extends ProviderCommand {
     private void poll(LeaseClient client, TopRows top) throws InterruptedException {
         List<RecordView> unreadable = new ArrayList<>();
         AtomicLong damaged = new AtomicLong();
-        client.admin().scan(prefix, PAGE_TIMEOUT, (records, damages) -> {
+        client.admin().scan(prefix, PAGE_TIMEOUT, (page, damages) -> {
+            List<LeaseRecord> records = RecordView.ofApplications(page);
             Instant now = Instant.now();
             graceWatch.saw(records);
             records.forEach(record -> top.add(new RecordView(record, now)));

@@ -3,6 +3,7 @@ package io.leasehold.cli.web;
 import io.leasehold.LeaseRecord;
 import io.leasehold.cli.show.RecipeView;
 import io.leasehold.cli.show.RecordView;
+import java.text.Normalizer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -91,25 +92,32 @@ record PageRow(
         return List.of("held", "overdue", "revoked", "minimum-hold").contains(view.state());
     }
 
+    /** Empty if the row shows none. */
     private String holder() {
-        return recipe.isPresent() ? "-" : views.get(0).holder();
+        return recipe.isEmpty() && showsHolder(views.get(0)) ? views.get(0).holder() : "";
     }
 
-    /** Whether a key, its holder or a waiter has that text. */
-    boolean has(String lowerCase) {
+    /** The form in which texts are compared. Upper case has one form of each letter, where lower case has two of the Greek sigma. */
+    static String forSearch(String text) {
+        return Normalizer.normalize(text.toUpperCase(Locale.ROOT), Normalizer.Form.NFC);
+    }
+
+    /** Whether a key, its holder or a waiter has that text, which is in the form {@link #forSearch}. */
+    boolean has(String wanted) {
         return views.stream()
                 .flatMap(view -> Stream.concat(
                         Stream.of(view.key(), showsHolder(view) ? view.holder() : ""),
                         view.record().queue().stream()
                                 .map(waiter -> waiter.holder().text())))
-                .anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(lowerCase));
+                .anyMatch(text -> forSearch(text).contains(wanted));
     }
 
     static Comparator<PageRow> order(String name) {
         Comparator<PageRow> newest = Comparator.comparing(PageRow::since).reversed();
         Comparator<PageRow> chosen = switch (name) {
             case "key" -> Comparator.comparing(PageRow::key);
-            case "holder" -> Comparator.comparing(PageRow::holder);
+            case "holder" ->
+                Comparator.comparing((PageRow row) -> row.holder().isEmpty()).thenComparing(PageRow::holder);
             case "since" -> newest;
             case "longest" ->
                 Comparator.comparing((PageRow row) -> !row.state().equals("held"))

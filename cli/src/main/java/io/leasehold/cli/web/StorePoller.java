@@ -8,6 +8,7 @@ import io.leasehold.LeaseException;
 import io.leasehold.LeaseRecord;
 import io.leasehold.cli.show.GraceWatch;
 import io.leasehold.cli.show.LeaseMonitor;
+import io.leasehold.cli.show.RecordView;
 import io.leasehold.internal.GracePeriods;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,7 +72,8 @@ final class StorePoller {
         resumedNanos = clock.nanoTime();
         monitor.begin(now());
         try {
-            client.admin().scan(prefix, PAGE_TIMEOUT, (records, unreadable) -> {
+            client.admin().scan(prefix, PAGE_TIMEOUT, (page, unreadable) -> {
+                List<LeaseRecord> records = RecordView.ofApplications(page);
                 graceWatch.saw(records);
                 askForGracePeriod(client);
                 saw(records, unreadable);

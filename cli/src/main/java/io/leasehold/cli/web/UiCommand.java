@@ -49,6 +49,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -101,6 +102,8 @@ public final class UiCommand extends ProviderCommand {
 
     private static final Pattern ADDRESS = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.%]+]");
 
+    private static final Pattern NAMESPACE = Pattern.compile("[?&](namespace=[\\w./%-]+)(?=&|$)");
+
     @Option(names = "--listen", paramLabel = "HOST:PORT", defaultValue = "localhost:5327", description = """
             The address of the page. Port 0 takes a free one. Default: ${DEFAULT-VALUE}.""")
     private String listen = "";
@@ -132,7 +135,7 @@ public final class UiCommand extends ProviderCommand {
 
     private String providerName = "";
 
-    /** Whether the name is the whole URI. A user and settings are not shown, because they may be secret. */
+    /** Whether the name is the whole URI. A user and all settings but the namespace are not shown, because they may be secret. */
     private boolean isWholeUri;
 
     @Override
@@ -157,8 +160,7 @@ public final class UiCommand extends ProviderCommand {
             }
             names.addAll(List.of("localhost", address.getHost()));
             names.replaceAll(name -> name.toLowerCase(Locale.ROOT));
-            providerName = ProviderSettings.parse(uri).toString();
-            isWholeUri = !uri.matches(".*[?@;].*");
+            nameStore(uri);
             server.createContext("/", exchange -> handle(exchange, client, poller));
             server.setExecutor(threads);
             server.start();
@@ -171,6 +173,12 @@ public final class UiCommand extends ProviderCommand {
             server.stop(0);
             threads.shutdownNow();
         }
+    }
+
+    private void nameStore(String uri) {
+        Matcher namespace = NAMESPACE.matcher(uri);
+        providerName = ProviderSettings.parse(uri) + (namespace.find() ? "?" + namespace.group(1) : "");
+        isWholeUri = !namespace.replaceFirst("").matches(".*[?&@;].*");
     }
 
     private static byte[] authorization(Path file) {
@@ -287,8 +295,8 @@ public final class UiCommand extends ProviderCommand {
         }
     }
 
-    private static String message(RuntimeException e) {
-        return Console.withoutCredentials(String.valueOf(e.getMessage()));
+    private String message(RuntimeException e) {
+        return ClassNames.removeFrom(Console.withoutCredentials(console.reasonOf(e)));
     }
 
     private static String header(HttpExchange exchange, String name) {
@@ -319,7 +327,7 @@ public final class UiCommand extends ProviderCommand {
         List<PageRow> keys = new ArrayList<>();
         result.keys().forEach(seen -> keys.add(PageRow.of(seen.view(), seen.since())));
         result.unreadable().forEach(record -> keys.add(PageRow.of(RecordView.of(record), Instant.EPOCH)));
-        String find = query.getOrDefault("find", "").toLowerCase(Locale.ROOT);
+        String find = PageRow.forSearch(query.getOrDefault("find", ""));
         boolean sumsUp = query.containsKey("recipes");
         List<PageRow> rows = sumsUp ? PageRow.withRecipes(keys, key -> RecipeView.recipeOf(key, prefix)) : keys;
         List<PageRow> found =
