@@ -121,6 +121,9 @@ record LeaseEnd(Seen before, LeaseRecord record, Instant now, long nanos) {
                     record.reservedFor().map(to -> "handed over to " + to).orElse("");
             return lapseBeforeRelease().orElse(new Verdict(Kind.RELEASED, successor));
         }
+        if (record.generation() < old().generation() && record.grantedTerm() <= old().grantedTerm()) {
+            return new Verdict(Kind.ENDED, "the store has gone back to an older record");
+        }
         String next = "; taken over by " + record.holder().map(HolderId::text).orElse("somebody");
         if (before.isHolderGone()) {
             return lapse(CRASH + next);

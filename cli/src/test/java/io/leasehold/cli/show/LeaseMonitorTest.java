@@ -495,4 +495,11 @@ class LeaseMonitorTest {
         silentFor(10, held);
         assertThat(told()).containsExactly("RELEASED ann");
     }
+
+    @Test
+    void anOlderRecordWithoutAGracePeriodIsNoRelease() {
+        look(grant(2, ANNS, "ann"));
+        look(lostGrant(true));
+        assertThat(told()).containsExactly("ENDED ann the store has gone back to an older record");
+    }
 }

@@ -192,6 +192,7 @@ class OnCallTest {
 
         seeGracePeriod(pagesUri, "restart");
         see("changes", "ended", "backup", "the server has lost it");
+        assertThat(text("watched")).doesNotContain("No loss");
         assertThat(holder.isAlive()).isTrue();
     }
 
@@ -204,6 +205,10 @@ class OnCallTest {
         sql(primary, "create role reader login; grant select on leasehold to reader");
         provider = primary.uri();
         assertThat(run("exec", "idle", "--", "true").exitCode()).isZero();
+        RunningCommand dead = run("exec", "--ttl=4s", "dead", "--", "sleep", "600");
+        patiently().until(() -> top(provider).out().contains(nameOf(dead)));
+        Kill.send("KILL", dead.pid());
+        patiently().until(() -> top(provider).out().contains("(can be taken)"));
         RunningServer standby =
                 PostgresLauncher.standby(ofStandby, primary.port()).start();
         started.add(standby);
@@ -214,6 +219,7 @@ class OnCallTest {
         startPage(false);
         provider = both;
         RunningCommand holder = job("report", "--ttl=30s");
+        see("rows", "can be taken");
         click("#rows button[title=idle]");
         see("facts", "free. Nobody holds the key. The next caller gets the key.");
 
@@ -223,6 +229,8 @@ class OnCallTest {
         sql(standby, "select pg_promote()");
         see("facts", "A grace period can hold up the next caller", "s more");
         assertThat(text("facts")).doesNotContain("gets the key");
+        assertThat(text("rows")).contains("overdue").doesNotContain("can be taken");
+        assertThat(top(readersUri).out()).contains("overdue").doesNotContain("can be taken");
         picture("failover-dialog");
         Kill.send("CONT", holder.pid());
         click("#close");
@@ -300,6 +308,8 @@ class OnCallTest {
     @Test
     void aKilledHolderWithAQuickWaiterIsListedWithItsKey() throws Exception {
         watch("file", true);
+        Kill.send("KILL", job("crashed").pid());
+        see("changes", "expired", "crashed");
         RunningCommand first = job("report");
         RunningCommand waiter = run("exec", "--wait=10m", "report", "--", "true");
         see("rows", nameOf(waiter));
@@ -309,7 +319,8 @@ class OnCallTest {
         assertThat(waiter.exitCode()).isZero();
         Kill.send("CONT", ui.pid());
         see("changes", "ended", "report", nameOf(first));
-        assertThat(text("watched")).contains("may have been lost").doesNotContain("No loss");
+        assertThat(text("watched")).contains("may have been lost");
+        assertThat(text("changes")).as("losses come first").containsSubsequence("expired", "crashed", "report");
     }
 
     @Test
