@@ -204,7 +204,10 @@ class OnCallTest {
         LeaseClient.open(primary.uri()).close();
         sql(primary, "create role reader login; grant select on leasehold to reader");
         provider = primary.uri();
-        assertThat(run("exec", "idle", "--", "true").exitCode()).isZero();
+        try (LeaseClient leases = LeaseClient.open(provider)) {
+            leases.acquire("idle", Duration.ofMinutes(1)).close();
+            leases.acquire("report", Duration.ofMinutes(1)).close(); // the standby keeps this older record
+        }
         RunningCommand dead = run("exec", "--ttl=4s", "dead", "--", "sleep", "600");
         patiently().until(() -> top(provider).out().contains(nameOf(dead)));
         Kill.send("KILL", dead.pid());
