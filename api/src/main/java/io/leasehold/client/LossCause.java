@@ -47,18 +47,20 @@ final class LossCause {
             return "a checkpoint of this process was taken";
         }
         Duration jump = clock.wallClockJumpSince(window.start());
-        if (late < 0) {
-            return jump.toNanos() > window.threshold()
+        Duration unconfirmed = Duration.ofNanos(end.atNanos() - window.start().nano());
+        HeldLease.Miss miss = lease.lastMiss;
+        boolean hasJumped = jump.toNanos() > window.threshold();
+        boolean isMostlyOutage = hasJumped && miss != null && jump.compareTo(unconfirmed) < 0;
+        if (late < 0 && !isMostlyOutage) {
+            return hasJumped
                     ? "this machine was suspended for " + Durations.rounded(jump)
                             + ", or its clock has jumped by as much; check both"
                     : "the store reports that its ttl has passed";
         }
-        Duration unconfirmed = Duration.ofNanos(end.atNanos() - window.start().nano());
         String silence = "no heartbeat was confirmed for " + Durations.rounded(unconfirmed) + ", since "
                 + clock.wallTime()
                         .minusNanos(clock.nanoTime() - window.start().nano())
                         .truncatedTo(ChronoUnit.SECONDS);
-        HeldLease.Miss miss = lease.lastMiss;
         // a timer notices the end at once, unless the process does not run
         if (late > window.length() / 50
                 && (miss == null || late > lease.timing.period().toNanos())) {

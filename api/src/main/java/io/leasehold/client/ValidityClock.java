@@ -11,8 +11,8 @@ import java.util.OptionalLong;
  *
  * <p>{@link Timing} computes how long a confirmed request counts. The {@link ValidityWindow} begins before that request was sent. The clock
  * says how much of the window is left, also after the machine was suspended: monotonic time and wall time advance together unless the machine
- * was suspended or somebody set the wall clock. Only when they have drifted apart does the clock read boot time to decide. If boot time does
- * not explain a step forward (a restored snapshot), the window is over: that costs availability, never safety.
+ * was suspended or somebody set the wall clock. Only when they have drifted apart does the clock read boot time to decide. A step forward
+ * counts as time that has passed even if boot time does not show it, because a hypervisor may have stopped the machine for that long.
  */
 final class ValidityClock {
 
@@ -124,12 +124,11 @@ final class ValidityClock {
             return Math.max(0, left);
         }
         if (then.bootMinusNano().isEmpty() || now.bootMinusNano().isEmpty()) {
-            return 0;
+            return drift > 0 ? Math.max(0, left - drift) : 0; // a step back may hide a suspend of any length
         }
         long suspended = Math.max(
                 0, now.bootMinusNano().getAsLong() - then.bootMinusNano().getAsLong());
-        boolean explained = drift - suspended <= window.threshold() + BOOT_RESOLUTION;
-        return explained ? Math.max(0, left - suspended - BOOT_RESOLUTION) : 0;
+        return Math.max(0, left - Math.max(suspended, drift) - BOOT_RESOLUTION);
     }
 
     /** How the clocks stand now. They are read again only if they have drifted since the last reading, because that is slow. */

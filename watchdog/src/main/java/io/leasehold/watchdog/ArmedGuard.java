@@ -2,6 +2,8 @@ package io.leasehold.watchdog;
 
 import io.leasehold.Durations;
 import io.leasehold.Lease;
+import io.leasehold.LeaseLostException;
+import io.leasehold.LossReason;
 import io.leasehold.Watch;
 import io.leasehold.spi.DaemonThreads;
 import java.time.Duration;
@@ -42,6 +44,9 @@ final class ArmedGuard implements Watch {
     /** The most that has remained of the lease. One thread at a time uses it. */
     private Duration validity = Duration.ZERO;
 
+    /** Where the timer stands, since the boot. One thread at a time uses it. */
+    private Duration killAt = Duration.ZERO;
+
     private ArmedGuard(Lease lease, UnaryOperator<Duration> graceOfValidity, Runnable stop) {
         this.lease = lease;
         this.graceOfValidity = graceOfValidity;
@@ -74,6 +79,7 @@ final class ArmedGuard implements Watch {
                 Duration remaining = moveTimer();
                 askIfDue(remaining);
                 if (remaining.isZero()) {
+                    killAfterGraceIfExpired();
                     return;
                 }
             } catch (OutOfMemoryError e) {
@@ -109,10 +115,22 @@ final class ArmedGuard implements Watch {
             remaining = lease.remaining();
         } while (KillTimer.now().minus(now).compareTo(MAX_READING_TIME) > 0);
         if (!remaining.isZero()) { // after a revocation, others still wait until the former end
-            timer.killAt(now.plus(remaining));
+            killAt = now.plus(remaining);
+            timer.killAt(killAt);
             validity = Durations.max(validity, remaining);
         }
         return remaining;
+    }
+
+    /** A step of the wall clock can end the validity before the timer is due. Others may then get the key, and do not wait until the former end. */
+    private void killAfterGraceIfExpired() {
+        try {
+            lease.requireHeld(Duration.ZERO);
+        } catch (LeaseLostException e) {
+            if (e.reason() == LossReason.EXPIRED) {
+                timer.killAt(Durations.min(killAt, KillTimer.now().plus(graceOfValidity.apply(validity))));
+            }
+        }
     }
 
     private void askToStop() {

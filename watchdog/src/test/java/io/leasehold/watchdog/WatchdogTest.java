@@ -92,6 +92,18 @@ class WatchdogTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "PT10M, false, 0, 'asked: false, held: true'",
+        "PT3S, false, 137, 'asked: true, held: true'",
+        "-PT1M, false, 137, 'asked: true, held: false'",
+        "-PT1M, true, 0, 'asked: true, held: false'"
+    })
+    void r11_1_aForwardStepBringsTheKillForward(String left, String stops, int exitCode, String seen) throws Exception {
+        assertThat(run(exitCode, SteppedClockProcess.class, List.of(left, stops), JAVA))
+                .contains(seen);
+    }
+
+    @ParameterizedTest
     @CsvSource({"-Dos.name=Plan9, 'needs Linux, and this is Plan9'", "-Djna.tmpdir=/dev/null, cannot load JNA"})
     void whereItCannotWorkItRefusesWithTheReason(String option, String reason) throws Exception {
         assertThat(play(1, "none", false, JAVA, "-Djna.nosys=true", option))

@@ -129,9 +129,12 @@ final class ChildInSession extends ChildProcess {
             killAt = 0;
         }
         long now = now(); // before the lease is asked: a pause in between makes the deadline earlier, never later
-        long termAt = now + hundredths(lease.remaining());
+        Duration remaining = lease.remaining();
+        long termAt = now + hundredths(remaining);
         long newKillAt = termAt + hundredths(graceAfterLoss);
-        if (newKillAt > killAt + 2) { // a smaller difference is only the resolution of the clock
+        // a step of the wall clock shortens the lease; a pause since the first reading only seems to
+        boolean isShortened = !remaining.isZero() && newKillAt + (now() - now) < killAt - 2;
+        if (isShortened || newKillAt > killAt + 2) { // a smaller difference is only the resolution of the clock
             guard.send(process.pid() + " " + termAt + " " + newKillAt);
             killAt = newKillAt;
         }

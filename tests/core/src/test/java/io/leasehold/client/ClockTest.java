@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What steps, stops and suspends do to the belief in a lease. */
@@ -74,6 +75,34 @@ class ClockTest {
     }
 
     @Test
+    void r11_1_aForwardStepCountsAsTimeThatHasPassed() {
+        Lease lease = bench.acquire("a");
+        bench.clock.stepWall(Duration.ofSeconds(5));
+        assertThat(lease.remaining()).isBetween(Duration.ofMillis(2_900), Duration.ofSeconds(3));
+        bench.clock.freeze(Duration.ofSeconds(3));
+        assertThat(lease.isHeld()).isFalse();
+    }
+
+    @Test
+    void r11_1_aLeaseOutlivesForwardStepsWhileItsHeartbeatsAreConfirmed() {
+        Lease lease = bench.acquire("a");
+        for (int step = 0; step < 10; step++) {
+            bench.clock.stepWall(Duration.ofSeconds(5));
+            bench.advance(Duration.ofSeconds(5));
+        }
+        assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(5));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 3", "5, -3"})
+    void r11_3_aStepNeitherHidesASuspendNorCountsItTwice(long suspendSeconds, long stepSeconds) {
+        Lease lease = bench.acquire("a");
+        bench.clock.suspend(Duration.ofSeconds(suspendSeconds));
+        bench.clock.stepWall(Duration.ofSeconds(stepSeconds));
+        assertThat(lease.remaining()).isBetween(Duration.ofMillis(2_900), Duration.ofSeconds(3));
+    }
+
+    @Test
     void aSmallStepIsNothing() {
         Lease lease = bench.acquire("a");
         bench.clock.stepWall(Duration.ofMillis(400));
@@ -89,7 +118,18 @@ class ClockTest {
     }
 
     @Test
-    void withoutBootTimeAnyDriftEndsTheWindow() {
+    void r11_1_withoutBootTimeAForwardStepCountsToo() {
+        ManualClock manual = new ManualClock();
+        ValidityClock validity = new ValidityClock(withoutBootTime(manual));
+        ValidityWindow window = new ValidityWindow(validity.start(), 8_000_000_000L, 500_000_000L);
+        manual.stepWall(Duration.ofSeconds(5));
+        assertThat(validity.remaining(window)).isEqualTo(3_000_000_000L);
+        manual.stepWall(Duration.ofSeconds(4));
+        assertThat(validity.remaining(window)).isZero();
+    }
+
+    @Test
+    void withoutBootTimeAStepBackEndsTheWindow() {
         ManualClock manual = new ManualClock();
         ValidityClock validity = new ValidityClock(withoutBootTime(manual));
         ValidityWindow window = new ValidityWindow(validity.start(), 8_000_000_000L, 500_000_000L);

@@ -71,6 +71,24 @@ class LossCauseTest {
     }
 
     @Test
+    void aSmallStepOfTheClockIsNotBlamedForAnOutage() {
+        Lease lease = bench.acquire("a");
+        bench.provider.cut(FlakyProvider.Fault.DROP_REQUEST);
+        bench.clock.stepWall(Duration.ofMillis(2_500));
+        bench.advance(Duration.ofMillis(6_500));
+        assertThat(explanationOf(lease)).contains("the store did not answer").doesNotContain("suspended");
+    }
+
+    @Test
+    void aLargeStepIsNamedAlthoughAHeartbeatWasMissed() {
+        Lease lease = bench.acquire("a");
+        bench.provider.cut(FlakyProvider.Fault.DROP_REQUEST);
+        bench.advance(Duration.ofSeconds(5));
+        bench.clock.stepWall(Duration.ofHours(1));
+        assertThat(explanationOf(lease)).contains("suspended for 1 h");
+    }
+
+    @Test
     void anOutageTellsSinceWhen() {
         Lease lease = bench.acquire("a");
         Instant since = Instant.ofEpochMilli(bench.clock.wallMillis()).truncatedTo(ChronoUnit.SECONDS);

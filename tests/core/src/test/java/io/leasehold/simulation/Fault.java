@@ -44,7 +44,7 @@ enum Fault {
             case SUSPEND_HOLDER -> {
                 // a suspend below a twentieth of the ttl goes unnoticed, and takes that much of the margin
                 boolean mayBeShort = world.scenario.clockDrift <= 0.08 && chance.of(0.5);
-                holder.node.machine.suspend(mayBeShort ? ttl * chance.between(0.01, 0.1) : aboutOneWindow);
+                suspend(world, holder.node.machine, mayBeShort ? ttl * chance.between(0.01, 0.1) : aboutOneWindow);
             }
             case CUT_HOLDER -> holder.node.machine.cut(aboutOneWindow);
             case STEP_WALL_CLOCK -> stepClocks(world, holder, chance.between(-3_600, 3_600));
@@ -61,6 +61,20 @@ enum Fault {
         }
     }
 
+    /** A step back would hide a stop from every clock of the machine, so the two never meet in one window. */
+    private static void suspend(World world, Machine machine, double seconds) {
+        if (world.scenario.hasVirtualMachines && machine.isAwake() && !isRecent(world, machine.steppedBackAt())) {
+            world.count("stops that only the wall clock shows");
+            machine.stop(seconds);
+        } else {
+            machine.suspend(seconds);
+        }
+    }
+
+    private static boolean isRecent(World world, double time) {
+        return time > world.time.now() - 3 * world.scenario.expiry();
+    }
+
     /** Where grants rest on the server's clock, that steps too, by up to two ttl. It steps alone if all clients have the right time. */
     private static void stepClocks(World world, Application holder, double seconds) {
         Scenario scenario = world.scenario;
@@ -69,7 +83,12 @@ enum Fault {
             world.count("steps of the server's clock alone");
             world.server.stepClockAlone(step);
         } else {
-            holder.node.machine.stepWallClock(seconds);
+            Machine machine = holder.node.machine;
+            if (world.scenario.hasVirtualMachines && (seconds > -1_800 || isRecent(world, machine.stoppedUntil()))) {
+                world.safety.stepForward(machine, Math.abs(seconds) / 3_600 * scenario.ttl);
+            } else {
+                machine.stepWallClock(seconds);
+            }
             if (!scenario.grantsIfIdle) {
                 return;
             }
@@ -113,6 +132,10 @@ enum Fault {
         world.network.steer(world.network::stormy);
         List<Fault> others = List.copyOf(EnumSet.complementOf(EnumSet.of(STORM, CRASH_ALL)));
         while (world.time.now() < end) {
+            // where grants rest on the server's clock, a step of a client's may not meet one of the server's
+            if (world.scenario.hasVirtualMachines && !world.scenario.grantsIfIdle) {
+                world.progress.holder().ifPresent(holder -> world.safety.stepForward(holder.node.machine, ttl / 8));
+            }
             world.chance.among(others).strike(world);
             world.time.pass(Math.min(end - world.time.now(), ttl * world.chance.between(0.1, 0.8)));
         }

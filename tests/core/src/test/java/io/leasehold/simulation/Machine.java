@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Where one process runs. Its clocks have their own rate, its wall clock steps, and its monotonic clock stops in a suspend. It can be paused, cut
- * from the network, and switched off.
+ * Where one process runs. Its clocks have their own rate, its wall clock steps, and its monotonic clock stops in a suspend. It can be paused, stopped
+ * with all its clocks, cut from the network, and switched off.
  */
 class Machine implements LeaseClock {
 
@@ -30,9 +30,12 @@ class Machine implements LeaseClock {
     private final Set<MachineTimer> timers = new HashSet<>();
     private double wallOffset;
     private long suspendedNanos;
+    private long stoppedNanos;
+    private double stoppedUntil = -Scenario.FOREVER;
     private double pausedUntil = -Scenario.FOREVER;
     private double cutUntil = -Scenario.FOREVER;
     private double steppedAt = -Scenario.FOREVER;
+    private double steppedBackAt = -Scenario.FOREVER;
     private boolean isOff;
 
     Machine(VirtualTime time, String name, double roundTrip, double rate, double wallOffset) {
@@ -79,7 +82,7 @@ class Machine implements LeaseClock {
 
     @Override
     public OptionalLong bootNanos() {
-        return OptionalLong.of(runningNanos() / BOOT_RESOLUTION * BOOT_RESOLUTION);
+        return OptionalLong.of((runningNanos() - stoppedNanos) / BOOT_RESOLUTION * BOOT_RESOLUTION);
     }
 
     void pause(double seconds) {
@@ -94,6 +97,23 @@ class Machine implements LeaseClock {
         }
     }
 
+    /** A hypervisor stops the machine with all its clocks. When it runs again, a step of the wall clock is the only sign of that. */
+    void stop(double seconds) {
+        if (isAwake()) {
+            suspend(seconds);
+            stoppedNanos += (long) (seconds * rate * 1e9);
+            stoppedUntil = pausedUntil;
+        }
+    }
+
+    double stoppedUntil() {
+        return stoppedUntil;
+    }
+
+    double steppedBackAt() {
+        return steppedBackAt;
+    }
+
     void cut(double seconds) {
         cutUntil = Math.max(cutUntil, time.now() + seconds);
     }
@@ -101,6 +121,9 @@ class Machine implements LeaseClock {
     void stepWallClock(double seconds) {
         wallOffset += seconds;
         steppedAt = time.now();
+        if (seconds < 0) {
+            steppedBackAt = steppedAt;
+        }
     }
 
     void switchOff() {

@@ -36,6 +36,11 @@ enum Mutant {
     JOINER_OVERTAKES_FOR_EVER("client/Piggyback.java", "mayOvertake(turns)", "true"),
     WINDOW_WITHOUT_MARGIN("client/Timing.java", "(long) (usable * margin)", "(long) (usable * 0.01)"),
     SUSPEND_NOT_NOTICED("client/ValidityClock.java", "Math.abs(drift) <= window.threshold() ? left :", "true ? left :"),
+    FORWARD_STEP_NOT_COUNTED("client/ValidityClock.java", "Math.max(suspended, drift)", "suspended"),
+    FORWARD_STEP_ENDS_THE_LEASE(
+            "client/ValidityClock.java",
+            "Math.max(suspended, drift)",
+            "(drift - suspended > window.threshold() + BOOT_RESOLUTION ? left : suspended)"),
     WINDOW_COUNTED_FROM_THE_ANSWER(
             "client/KeepAlive.java",
             "ValidityWindow.of(sent, lease.timing",

@@ -29,6 +29,7 @@ final class RecipeWorld {
     boolean hasOldReads;
     boolean isCalm = true;
     private int started;
+    private int pauses;
 
     /** What the processes do with a recipe, and what must be true of it. */
     interface Use {
@@ -155,6 +156,16 @@ final class RecipeWorld {
         });
     }
 
+    /** Of every other pause, only a step of the wall clock tells. */
+    private void pause(Machine machine, double seconds) {
+        if (++pauses % 2 == 0 && machine.isAwake() && released.isEmpty()) {
+            world.count("stops that only the wall clock shows");
+            machine.stop(seconds);
+        } else {
+            machine.pause(seconds);
+        }
+    }
+
     private void strike(Use use, LeaseAdmin admin) {
         Participant victim = world.chance.among(participants);
         double ttl = world.scenario.ttl;
@@ -171,7 +182,7 @@ final class RecipeWorld {
                         start(use);
                     }
                 }
-                case 2 -> victim.node.machine.pause(ttl * world.chance.between(0.3, 2));
+                case 2 -> pause(victim.node.machine, ttl * world.chance.between(0.3, 2));
                 case 3 -> victim.node.machine.cut(ttl * world.chance.between(0.3, 2));
                 case 4 -> {
                     world.network.steer(world.network::stormy);

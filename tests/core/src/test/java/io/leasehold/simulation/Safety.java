@@ -100,6 +100,25 @@ final class Safety {
         }
     }
 
+    /** Steps a wall clock forward. That may cost each lease of the machine this time, and the drift that was too small to count before. */
+    void stepForward(Machine machine, double seconds) {
+        Map<Lease, Double> least = new LinkedHashMap<>();
+        for (Hold hold : List.copyOf(holds.values())) {
+            if (hold.node.machine == machine && machine.isAwake()) {
+                double uncounted = VirtualTime.seconds(hold.spec.ttl()) / 20 + 0.03;
+                least.put(hold.lease, VirtualTime.seconds(hold.lease.remaining()) - seconds - uncounted);
+            }
+        }
+        machine.stepWallClock(seconds);
+        least.forEach((lease, left) -> {
+            if (left > 0 && VirtualTime.seconds(lease.remaining()) < left) {
+                world.fail(Check.LOSS, "a step of %.3f s has left %s of %s", seconds, lease.remaining(), lease.fence());
+            } else if (left > 0 && seconds > world.scenario.ttl / 10) {
+                world.count("leases that outlived a forward step");
+            }
+        });
+    }
+
     void ended(Lease lease) {
         holds.remove(lease.fence().leaseId());
     }

@@ -106,6 +106,9 @@ final class Scenario {
     /** Whether the applications take their clocks for the system's, see {@link Machine.Running}. */
     boolean hasRunningClocks;
 
+    /** Whether wall clocks mostly step forward by less than a ttl, and machines are stopped with all their clocks. */
+    boolean hasVirtualMachines;
+
     /** Of so many applications, one does not say that the key is short-lived. At 1, none says so. */
     int plainOneIn = 1;
 

@@ -30,18 +30,19 @@ class SimulationTest {
 
     /** Seeds that catch a mutant, and are tried first. The test prints the seed that it has found. */
     private static final Map<Mutant, Integer> LIKELY_SEEDS = Map.ofEntries(
-            Map.entry(Mutant.NOBODY_WAITS_OUT_A_DEAD_HOLDER, 9),
+            Map.entry(Mutant.NOBODY_WAITS_OUT_A_DEAD_HOLDER, 29),
             Map.entry(Mutant.DEAD_HOLDER_WAITED_OUT_ONLY_IF_ASKED, 175),
             Map.entry(Mutant.CLOSE_FREES_KEYS_DURING_WORK, 12),
             Map.entry(Mutant.FIRST_GRANT_IGNORES_THE_TIME, 13),
             Map.entry(Mutant.LOST_LEASE_FREED_AT_ONCE, 15),
-            Map.entry(Mutant.SUCCESSOR_IGNORED, 7),
+            Map.entry(Mutant.SUCCESSOR_IGNORED, 16),
             Map.entry(Mutant.FAILOVER_IGNORED, 17),
-            Map.entry(Mutant.FIRST_GRANT_COMPARES_NO_CLEANUP, 7),
-            Map.entry(Mutant.SESSION_CHECKS_NO_RECORD, 6),
+            Map.entry(Mutant.FIRST_GRANT_COMPARES_NO_CLEANUP, 68),
+            Map.entry(Mutant.SESSION_CHECKS_NO_RECORD, 4),
             Map.entry(Mutant.LIMIT_FREES_NO_KEY, 39),
             Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 1),
             Map.entry(Mutant.SUSPEND_NOT_NOTICED, 128),
+            Map.entry(Mutant.FORWARD_STEP_NOT_COUNTED, 47),
             Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 947),
             Map.entry(Mutant.CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL, 3),
             Map.entry(Mutant.CONTENDER_BLIND_TO_HEARTBEATS, 2),
@@ -58,6 +59,8 @@ class SimulationTest {
     /** Mutants that a certain check must catch, which proves that this check can fail. */
     private static final Map<Mutant, Check> CAUGHT_BY = Map.of(
             Mutant.CONTENDER_NEVER_TAKES_OVER, Check.RECOVERY,
+            Mutant.FORWARD_STEP_NOT_COUNTED, Check.TWO_HOLDERS,
+            Mutant.FORWARD_STEP_ENDS_THE_LEASE, Check.LOSS,
             Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, Check.SHORT_WINDOW,
             Mutant.LOST_LEASE_FREED_AT_ONCE, Check.FREED_EARLY,
             Mutant.CLOSE_FREES_KEYS_DURING_WORK, Check.FREED_EARLY,
@@ -129,6 +132,8 @@ class SimulationTest {
                         "grants of idle keys",
                         "steps of the server's clock",
                         "steps of the server's clock alone",
+                        "leases that outlived a forward step",
+                        "stops that only the wall clock shows",
                         "peeks",
                         "restores",
                         "grants after a deletion by hand",

@@ -72,6 +72,7 @@ final class World {
         scenario.hasGracePeriod = scenario.hasEpochs && seed % 29 > 2;
         scenario.breaksConnections = seed % 31 > 20;
         scenario.hasRunningClocks = seed % 23 >= 12;
+        scenario.hasVirtualMachines = code.size() == 1 && seed % 37 % 3 > 0;
         scenario.longestCall = seed % 4 == 1 ? scenario.longestCall : Scenario.FOREVER;
         if (seed % 5 == 0) {
             scenario.addRestore(chance);
