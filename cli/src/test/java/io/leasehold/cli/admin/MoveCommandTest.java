@@ -104,8 +104,8 @@ class MoveCommandTest {
         }
         Files.writeString(directory.resolve("old"), "no directory, so this store cannot be opened");
         Map<String, String> stores = Map.of("LEASEHOLD_PROVIDER", store("old"), "LEASEHOLD_MOVING_TO", store("new"));
-        try (RunningCommand job =
-                RunningCommand.start(directory, Path.of("/dev/null"), stores, "exec", "orders", "--", "true")) {
+        try (RunningCommand job = RunningCommand.start(
+                directory, Path.of("/dev/null"), stores, "exec", "--wait=0", "orders", "--", "true")) {
             assertThat(job.exitCode()).as(job.err()).isEqualTo(69);
             assertThat(job.err()).containsOnlyOnce("a store of unknown address, and the old store here is file:");
         }
