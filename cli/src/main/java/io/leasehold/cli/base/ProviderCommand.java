@@ -27,7 +27,8 @@ public abstract class ProviderCommand extends BaseCommand {
     @Option(names = "--provider", paramLabel = "URI", description = """
             Where the leases are stored, for example file:///var/lib/leases. Default: $LEASEHOLD_PROVIDER. If that is not set, \
             leasehold uses a directory of this user on this host: $XDG_STATE_HOME/leasehold/leases, or \
-            ~/.local/state/leasehold/leases. It refuses that if the variable is empty, as PID 1, and for a job of cron.
+            ~/.local/state/leasehold/leases. It refuses that if the variable is empty, as PID 1, for a job of cron, \
+            and if this option stands behind COMMAND.
             Other users can see this option in the list of processes. If the URI has a password, use the environment variable \
             or --provider-file.""")
     @Nullable

@@ -114,6 +114,26 @@ class EverydayProcessTest {
                 .contains("ran");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "exec k echo --provider redis://:secret@db1, --provider",
+        "exec k echo --provider=redis://:secret@db1, --provider",
+        "exec k -- echo --provider-file uri.txt, --provider-file",
+        "elect k echo --provider redis://:secret@db1, --provider"
+    })
+    void aStoreBehindTheJobIsNotReplacedByTheDefault(String line, String option) throws InterruptedException {
+        Invocation refused = run(line.split(" ", -1));
+        assertThat(refused.exitCode()).isEqualTo(64);
+        assertThat(refused.out()).isEmpty();
+        assertThat(refused.err()).contains(option + " stands behind COMMAND").doesNotContain("secret");
+    }
+
+    @Test
+    void aJobGetsItsOwnProviderIfTheStoreIsNamed() throws InterruptedException {
+        assertThat(run("exec", store(), "k", "echo", "--provider", "aws").out()).isEqualTo("--provider aws\n");
+        assertThat(run("exec", "k", "echo", "--providers", "aws").out()).isEqualTo("--providers aws\n");
+    }
+
     /** The outer command only starts a copy of the shell that is named cron. */
     @Test
     void aJobOfCronNeedsAStore() throws Exception {
