@@ -14,6 +14,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The commands on a Redis with default settings that has just taken over. */
 @Tag("servers")
@@ -58,6 +60,30 @@ class GracePeriodTest {
                 assertThat(elect.err())
                         .containsOnlyOnce("A grace period has begun")
                         .doesNotContain("does not answer");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "exec, 1",
+        "exec --at-least-for=1m, 1",
+        "exec --permits=2, 1",
+        "exec --shared, 1",
+        "elect, 1",
+        "exec -q, 0"
+    })
+    void aCommandThatWaitsSaysWhyAndForHowLongUnlessItIsQuiet(String words, int lines) throws Exception {
+        try (RunningServer redis = new RedisLauncher(directory).start()) {
+            promote(redis);
+            String line = words + " --provider " + redis.uri() + " --ttl 20s job -- echo ran";
+            try (RunningCommand command = RunningCommand.start(directory, line.split(" ", -1))) {
+                await().atMost(Duration.ofMinutes(1)).until(() -> command.out().contains("ran"));
+                assertThat(command.err().lines().filter(said -> !said.matches("leasehold: (elected|resigned).*")))
+                        .hasSize(lines)
+                        .allMatch(
+                                said -> said.matches(
+                                        "leasehold: waiting: the server has restarted or taken over.* grace period, which ends in .*s"));
             }
         }
     }
