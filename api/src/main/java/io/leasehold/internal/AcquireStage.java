@@ -10,12 +10,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A future in the chain that begins with an {@link AsyncAcquire}. A stage that is ended from outside never runs its action, which may be the one that closes
- * the lease. So the call ends when no stage waits for it any more, and a stage refuses to be cancelled while the lease is open.
+ * the lease. So the call ends when all its stages are cancelled, or when the stage that would get the lease times out. A stage refuses to be cancelled
+ * while the lease is open.
  */
 public abstract sealed class AcquireStage<T> extends CompletableFuture<T> permits AsyncAcquire, AcquireStage.Later {
 
     /** How many of the dependents only observe, or wait no longer. */
     private final AtomicInteger indifferent = new AtomicInteger();
+
+    /** Whether this is a copy of the call, whose dependents get the lease as those of the call do. */
+    private volatile boolean isCopyOfCall;
 
     AcquireStage() {}
 
@@ -38,6 +42,15 @@ public abstract sealed class AcquireStage<T> extends CompletableFuture<T> permit
             return new Later<>(call(), this);
         }
         return call().hasOpenLease() ? new Later<>(call(), null) : new CompletableFuture<>();
+    }
+
+    @Override
+    public CompletableFuture<T> copy() {
+        CompletableFuture<T> copy = super.copy();
+        if (copy instanceof AcquireStage<T> stage) {
+            stage.isCopyOfCall = true; // a later stage makes its copies otherwise
+        }
+        return copy;
     }
 
     @Override
@@ -90,12 +103,21 @@ public abstract sealed class AcquireStage<T> extends CompletableFuture<T> permit
 
         @Override
         public boolean complete(T value) {
-            return endFromOutside(() -> super.complete(value));
+            return timeOut(() -> super.complete(value));
         }
 
         @Override
         public boolean completeExceptionally(Throwable error) {
-            return endFromOutside(() -> super.completeExceptionally(error));
+            return timeOut(() -> super.completeExceptionally(error));
+        }
+
+        /** Ends the call only if this stage was to get the lease. Otherwise an earlier stage still has its work to do. */
+        private boolean timeOut(BooleanSupplier end) {
+            if (source != null && (source == call || source.isCopyOfCall)) {
+                return endFromOutside(end);
+            }
+            hasLeft.set(true); // a framework may cancel a stage after it has taken its result
+            return end.getAsBoolean();
         }
 
         private boolean endFromOutside(BooleanSupplier end) {

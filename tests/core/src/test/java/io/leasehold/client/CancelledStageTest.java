@@ -1,6 +1,7 @@
 package io.leasehold.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
@@ -95,6 +96,55 @@ class CancelledStageTest {
         end.accept(call.thenAccept(this::ship));
         letRivalFinish();
         requireKeyIsFree();
+    }
+
+    @ParameterizedTest
+    @MethodSource("ends")
+    void r8_3_theCallEndsWithAStageOfItsCopyThatTimesOut(Consumer<CompletableFuture<Void>> end) throws Exception {
+        end.accept(call.copy().thenAccept(this::ship));
+        letRivalFinish();
+        requireKeyIsFree();
+    }
+
+    @ParameterizedTest
+    @MethodSource("ends")
+    void aTimeoutOfALaterStageDoesNotDropTheWork(Consumer<CompletableFuture<Void>> end) throws Exception {
+        CompletableFuture<Void> reply = call.thenAccept(this::ship).thenRun(() -> {});
+        end.accept(reply);
+        assertThat(reply).isDone();
+        letRivalFinish();
+        assertThat(shipped).hasSize(1);
+        requireKeyIsFree();
+    }
+
+    @Test
+    void norDoesACancellationAfterThatTimeout() throws Exception {
+        CompletableFuture<String> reply = call.thenAccept(this::ship).thenApply(done -> "shipped");
+        reply.complete("queued");
+        assertThat(reply.cancel(false)).isFalse();
+        letRivalFinish();
+        assertThat(shipped).hasSize(1);
+        requireKeyIsFree();
+    }
+
+    @ParameterizedTest
+    @MethodSource("ends")
+    void aProbeOfAKeptFutureCancelsIt(Consumer<CompletableFuture<Void>> end) {
+        end.accept(call.thenRun(() -> {}));
+        assertThat(call).isCancelled();
+    }
+
+    @Test
+    void soDoesATimeoutOfItsCopy() {
+        call.copy().completeExceptionally(new TimeoutException());
+        assertThat(call).isCancelled();
+    }
+
+    @Test
+    void aWaitWithALimitLeavesAKeptFutureAlone() throws Exception {
+        assertThatThrownBy(() -> call.get(0, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        letRivalFinish();
+        assertThat(call.get().isHeld()).isTrue();
     }
 
     @Test
