@@ -1,6 +1,7 @@
 package io.leasehold.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.leasehold.InvalidLeaseRecordException;
 import io.leasehold.LeaseClock;
 import io.leasehold.LeaseSpec;
 import io.leasehold.TextFile;
@@ -171,8 +172,15 @@ final class ImportFile implements Closeable {
 
     private static long termOf(String key, String line, JsonNode fields, String place) {
         if (fields.has("schema") || !fields.has("state")) {
-            return RecordCodec.decode(key, line.getBytes(StandardCharsets.UTF_8))
-                    .term();
+            try {
+                return RecordCodec.decode(key, line.getBytes(StandardCharsets.UTF_8))
+                        .term();
+            } catch (InvalidLeaseRecordException e) {
+                throw new IllegalArgumentException(
+                        place + " has an invalid " + e.field() + " for '" + key + "': found " + e.found()
+                                + ", expected " + e.expected() + "; nothing was changed",
+                        e);
+            }
         }
         JsonNode term = fields.path("term");
         if (!term.isIntegralNumber() || !term.canConvertToLong() || term.longValue() < 1) {

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -170,7 +169,7 @@ public abstract class ProviderCommand extends BaseCommand {
         if (providerFile != null) {
             if (uriInFile.isEmpty() || !isPipe) { // a pipe can be read only once
                 isPipe = !Files.isRegularFile(providerFile);
-                uriInFile = firstLine("--provider-file", providerFile, line -> !line.startsWith("#"));
+                uriInFile = firstLine("--provider-file", providerFile);
             }
             if (uriInFile.isEmpty()) {
                 throw new IllegalArgumentException("--provider-file " + providerFile + " has no URI in its first line");
@@ -182,15 +181,11 @@ public abstract class ProviderCommand extends BaseCommand {
                 .findFirst();
     }
 
-    /** Reads the first line that is not blank of the file that an option names. It is empty if there is none. */
+    /** Reads the first line that is neither blank nor a comment, of the file that an option names. It is empty if there is none. */
     protected static String firstLine(String option, Path file) {
-        return firstLine(option, file, line -> true);
-    }
-
-    private static String firstLine(String option, Path file, Predicate<String> counts) {
         try (TextFile text = TextFile.openSmall(file)) {
             Optional<String> line = text.nextLine();
-            while (line.filter(counts.negate()).isPresent()) {
+            while (line.filter(read -> read.startsWith("#")).isPresent()) {
                 line = text.nextLine();
             }
             return line.orElse("");

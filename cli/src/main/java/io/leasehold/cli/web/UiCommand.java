@@ -114,7 +114,7 @@ public final class UiCommand extends ProviderCommand {
     private List<String> names = new ArrayList<>();
 
     @Option(names = "--token-file", paramLabel = "FILE", description = """
-            Let people change leases who know the first line of FILE. Default: nobody can.""")
+            Let people change leases who know the first line of FILE that is neither empty nor a # comment. Default: nobody can.""")
     private @Nullable Path tokenFile;
 
     @Option(names = "--prefix", paramLabel = "TEXT", description = "Show only keys that start with TEXT.")
@@ -184,8 +184,9 @@ public final class UiCommand extends ProviderCommand {
     private static byte[] authorization(Path file) {
         String token = firstLine("--token-file", file);
         if (token.length() < MIN_TOKEN_LENGTH || !token.matches("[!-~]*")) {
-            throw new IllegalArgumentException("the token in the first line of " + file + " has " + token.length()
-                    + " characters; it needs at least " + MIN_TOKEN_LENGTH + " of ASCII, without spaces");
+            throw new IllegalArgumentException(
+                    "the token in " + file + ", its first line that is no # comment, has " + token.length()
+                            + " characters; it needs at least " + MIN_TOKEN_LENGTH + " of ASCII, without spaces");
         }
         return ("Bearer " + token).getBytes(StandardCharsets.US_ASCII);
     }
@@ -405,7 +406,7 @@ public final class UiCommand extends ProviderCommand {
             console.tell(
                     "a browser at " + exchange.getRemoteAddress() + " gave a wrong token",
                     Map.of("error", "WrongToken"));
-            return new Answer(401, "the token is wrong; it is the first line of the file that --token-file names");
+            return new Answer(401, "the token is wrong; it is in the file that --token-file names");
         }
         byte[] body = exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
         if (body.length > MAX_REQUEST_BYTES) {

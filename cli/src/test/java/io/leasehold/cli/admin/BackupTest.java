@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -293,6 +294,15 @@ class BackupTest {
         assertThat(refusalOf(new byte[ImportFile.MAX_LINE_LENGTH + 1])).contains("line 1 is longer than 65536 bytes");
         assertThat(refusalOf("[]")).contains("was not written by");
         assertThat(restore(directory.resolve("missing"), "new", 2).err()).contains("it does not exist");
+    }
+
+    @Test
+    void aDamagedRecordIsNamedWithItsFileAndLine() throws Exception {
+        List<String> lines = new ArrayList<>(exportOf("a", "b"));
+        lines.set(2, lines.get(2).replaceFirst("\"holder\":\"[^\"]*\"", "\"holder\":4711"));
+        assertThat(refusalOf(lines.toArray(String[]::new)))
+                .contains("line 3 of " + directory.resolve("bad"), "invalid holder for 'b'", "4711")
+                .doesNotContain("stored record");
     }
 
     @Test
