@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AlertTimesTest {
 
     @ParameterizedTest
-    @ValueSource(strings = {"alert-times.yml", "raft-alert-times.yml"})
+    @ValueSource(strings = {"alert-times.yml", "job-alert-times.yml", "raft-alert-times.yml"})
     void eachAlertBeginsAndEndsInTime(String times) throws Exception {
         AlertScenario.runFile(Path.of("src/test/resources", times));
     }

@@ -10,6 +10,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.StaleTokenException;
 import io.leasehold.fencing.FencingGate;
 import io.leasehold.recipe.LeaderElection;
+import io.leasehold.recipe.ScheduledJob;
 import io.leasehold.testing.FlakyProvider.Fault;
 import io.leasehold.testing.FlakyProvider.Verb;
 import io.leasehold.testing.TestLeases;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringTest {
 
     private static final Path ALERTS = Path.of("monitoring/leasehold-alerts.yml");
+    private static final Path JOB_ALERTS = Path.of("monitoring/leasehold-job-alerts.yml");
     private static final Path DASHBOARD = Path.of("monitoring/leasehold-dashboard.json");
 
     private final TestLeases leases = TestLeases.open();
@@ -99,6 +101,23 @@ class MonitoringTest {
         leases.advance(Duration.ofSeconds(2));
         assertThat(hangs.isHeld()).isFalse();
         awaitFiring("LeaseLost", "LateWriteRefused", "NobodyLeads", "LeaseHeldTooLong");
+    }
+
+    @Test
+    void theAlertForAJobEndsWithItsNextRun(@TempDir Path ofJobs) throws Exception {
+        String atOnce = Files.readString(JOB_ALERTS).replaceAll("for: \\w+", "for: 0s");
+        prometheus.close();
+        prometheus = PrometheusServer.start(ofJobs, registry, atOnce);
+        work();
+        awaitEvaluation();
+        awaitFiring("JobHasStopped");
+
+        ScheduledJob job = ScheduledJob.of(leases.client(), LeaseSpec.of("report"));
+        try (Lease _ = job.tryAcquireOncePer(Duration.ofDays(1)).orElseThrow()) {
+            leases.advance(Duration.ofSeconds(10));
+        }
+        leases.advance(Duration.ZERO);
+        awaitFiring();
     }
 
     @Test
