@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.stream.IntStream;
 import org.h2.jdbcx.JdbcDataSource;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -40,7 +40,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A lease of the plain client is closed inside a Spring transaction. The clock stands still, so only the transaction's end can free the key. */
-@Timeout(120)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClosedInTransactionTest {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(30);
@@ -49,11 +49,18 @@ class ClosedInTransactionTest {
     private final ManualClock time = new ManualClock();
     private final DataSourceTransactionManager manager = new DataSourceTransactionManager(database());
 
-    @AutoClose
     private final LeaseClient leases = builder(store).open();
-
-    @AutoClose
     private final LeaseClient other = builder(store).open();
+
+    /** After a failure, a client would wait for ever for the leases that are left. */
+    @AfterEach
+    void closeWhileTimePasses() {
+        Thread closer = Thread.ofPlatform().start(() -> List.of(leases, other).forEach(LeaseClient::close));
+        await().atMost(MAX_WAIT).pollInterval(Duration.ofMillis(5)).until(() -> {
+            time.advance(Duration.ofSeconds(1));
+            return !closer.isAlive();
+        });
+    }
 
     private static JdbcDataSource database() {
         JdbcDataSource source = new JdbcDataSource();
