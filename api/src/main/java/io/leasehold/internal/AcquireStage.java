@@ -1,11 +1,14 @@
 package io.leasehold.internal;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +21,8 @@ public abstract sealed class AcquireStage<T> extends CompletableFuture<T> permit
     /** How many of the dependents only observe, or wait no longer. */
     private final AtomicInteger indifferent = new AtomicInteger();
 
-    /** Whether this is a copy of the call, whose dependents get the lease as those of the call do. */
-    private volatile boolean isCopyOfCall;
+    /** Whether this stage only passes the lease on, as a copy of the call or its {@code exceptionally} does. */
+    private volatile boolean passesLeaseOn;
 
     AcquireStage() {}
 
@@ -46,11 +49,50 @@ public abstract sealed class AcquireStage<T> extends CompletableFuture<T> permit
 
     @Override
     public CompletableFuture<T> copy() {
-        CompletableFuture<T> copy = super.copy();
-        if (copy instanceof AcquireStage<T> stage) {
-            stage.isCopyOfCall = true; // a later stage makes its copies otherwise
+        return passingOn(super.copy());
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionally(Function<Throwable, ? extends T> recovery) {
+        return passingOn(super.exceptionally(recovery));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyAsync(Function<Throwable, ? extends T> recovery) {
+        return passingOn(super.exceptionallyAsync(recovery));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyAsync(Function<Throwable, ? extends T> recovery, Executor executor) {
+        return passingOn(super.exceptionallyAsync(recovery, executor));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> recovery) {
+        return passingOn(super.exceptionallyCompose(recovery));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyComposeAsync(Function<Throwable, ? extends CompletionStage<T>> recovery) {
+        return passingOn(super.exceptionallyComposeAsync(recovery));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyComposeAsync(
+            Function<Throwable, ? extends CompletionStage<T>> recovery, Executor executor) {
+        return passingOn(super.exceptionallyComposeAsync(recovery, executor));
+    }
+
+    private CompletableFuture<T> passingOn(CompletableFuture<T> next) {
+        if (next instanceof AcquireStage<T> stage) {
+            stage.passesLeaseOn = hasUnusedLease();
         }
-        return copy;
+        return next;
+    }
+
+    /** Whether no action of the application gets the lease before the dependents of this stage do. */
+    boolean hasUnusedLease() {
+        return this instanceof AsyncAcquire || passesLeaseOn;
     }
 
     @Override
@@ -113,7 +155,7 @@ public abstract sealed class AcquireStage<T> extends CompletableFuture<T> permit
 
         /** Ends the call only if this stage was to get the lease. Otherwise an earlier stage still has its work to do. */
         private boolean timeOut(BooleanSupplier end) {
-            if (source != null && (source == call || source.isCopyOfCall)) {
+            if (source != null && source.hasUnusedLease()) {
                 return endFromOutside(end);
             }
             hasLeft.set(true); // a framework may cancel a stage after it has taken its result

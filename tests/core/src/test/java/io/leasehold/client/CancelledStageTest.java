@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Named;
@@ -134,8 +135,41 @@ class CancelledStageTest {
         assertThat(call).isCancelled();
     }
 
+    static Stream<Named<UnaryOperator<CompletableFuture<Lease>>>> recoveries() {
+        return Stream.of(
+                Named.of("plain", call -> call.exceptionally(error -> null)),
+                Named.of("async", call -> call.exceptionallyAsync(error -> null)),
+                Named.of("with an executor", call -> call.exceptionallyAsync(error -> null, Runnable::run)),
+                Named.of("composed", call -> call.exceptionallyCompose(CompletableFuture::failedFuture)),
+                Named.of("composed async", call -> call.exceptionallyComposeAsync(CompletableFuture::failedFuture)),
+                Named.of(
+                        "composed with an executor",
+                        call -> call.exceptionallyComposeAsync(CompletableFuture::failedFuture, Runnable::run)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("recoveries")
+    void theStageBehindARecoveryIsStillTheOneThatWouldGetTheLease(UnaryOperator<CompletableFuture<Lease>> recovery)
+            throws Exception {
+        recovery.apply(call).thenAccept(this::ship).completeExceptionally(new TimeoutException());
+        letRivalFinish();
+        assertThat(call).isCancelled();
+        requireKeyIsFree();
+    }
+
     @Test
-    void soDoesATimeoutOfItsCopy() {
+    void aRecoveryBehindTheWorkIsNot() throws Exception {
+        call.thenAccept(this::ship)
+                .exceptionally(error -> null)
+                .thenRun(() -> {})
+                .complete(null);
+        letRivalFinish();
+        assertThat(shipped).hasSize(1);
+        requireKeyIsFree();
+    }
+
+    @Test
+    void aTimeoutOfACopyCancelsTheCall() {
         call.copy().completeExceptionally(new TimeoutException());
         assertThat(call).isCancelled();
     }
