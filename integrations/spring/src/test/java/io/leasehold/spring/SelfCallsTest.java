@@ -492,6 +492,43 @@ class SelfCallsTest {
 
     static class BelowLibrary extends HookOfLibrary {}
 
+    static class Sibling extends Till {
+        @Override
+        public void run() {}
+    }
+
+    static class RefersToSibling extends Till {
+        @Autowired
+        Sibling sibling;
+
+        @Override
+        public void run() {
+            List.of(1L).forEach(sibling::pay);
+        }
+    }
+
+    abstract static class LeaseFromHelper extends Till {
+        @Autowired
+        LeaseClient leases;
+
+        @Override
+        public void run() {
+            try (Lease lease = take()) {
+                Runnable leave = CurrentLease.enter(lease);
+                pay(1);
+                leave.run();
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        private Lease take() throws InterruptedException {
+            return leases.acquire("order/1");
+        }
+    }
+
+    static class ByHandInSuperclass extends LeaseFromHelper {}
+
     @BeforeEach
     void forgetPayments() {
         KEYS.clear();
@@ -500,6 +537,8 @@ class SelfCallsTest {
     @ParameterizedTest
     @ValueSource(
             classes = {
+                RefersToSibling.class,
+                ByHandInSuperclass.class,
                 LeasedOverride.class,
                 ReplacedCaller.class,
                 ProxyInSuperclass.class,
@@ -522,7 +561,7 @@ class SelfCallsTest {
                 OwnLock.class
             })
     void aRightBeanStartsAndHasItsLease(Class<? extends Runnable> bean) {
-        try (Instance instance = Instance.of(UUID.randomUUID().toString(), bean, Locks.class)) {
+        try (Instance instance = Instance.of(UUID.randomUUID().toString(), bean, Locks.class, Sibling.class)) {
             instance.bean(bean).run();
         }
         assertThat(KEYS).containsExactly("order/1");

@@ -194,7 +194,10 @@ final class CallGraph extends ClassVisitor {
             for (Object argument : arguments) {
                 if (argument instanceof Handle target) {
                     noteCall(target.getOwner(), target.getName(), target.getDesc(), false);
-                    lambdas.put(Type.getReturnType(descriptor).getDescriptor(), target);
+                    // a reference names the class that declares its method, also if it is bound to another subclass
+                    if (target.getTag() == Opcodes.H_INVOKESTATIC || descriptor.startsWith("(L" + current + ";")) {
+                        lambdas.put(Type.getReturnType(descriptor).getDescriptor(), target);
+                    }
                 } else {
                     noteTypes(argument.toString());
                 }
@@ -215,7 +218,10 @@ final class CallGraph extends ClassVisitor {
             noteTypes(descriptor.substring(descriptor.indexOf(')')));
             if (lineage.contains(owner)) {
                 calls.add(new Call(method, owner, name + descriptor, isCertain));
-            } else if (owner.equals("io/leasehold/LeaseClient") || owner.startsWith("io/leasehold/recipe/")) {
+            }
+            if (owner.equals("io/leasehold/LeaseClient")
+                    || owner.startsWith("io/leasehold/recipe/")
+                    || descriptor.endsWith(")Lio/leasehold/Lease;")) {
                 inDoubt.add(method);
             }
         }
