@@ -104,7 +104,7 @@ final class Acquirer {
         if (next == null) {
             own.free();
         } else {
-            own.replaced();
+            own.replacedBy(next);
         }
         return next;
     }

@@ -107,6 +107,9 @@ final class HeldLease {
     /** The application's thread to which a blocking call has returned the lease; null if any thread may work under it. */
     volatile @Nullable Thread worker;
 
+    /** Of the lease that this one has replaced while its key waited for a transaction; else null. */
+    volatile UncommittedKeys.@Nullable Wait earlierWait;
+
     /** Whether a client that closed has left the key to expire. A release has nothing to do then. */
     volatile boolean isLeft;
 
@@ -395,16 +398,20 @@ final class HeldLease {
 
         @Override
         public void close() {
-            if (releaser.uncommitted.keep(lease)) {
-                bindTo(Thread.currentThread()); // a client that closes waits for this thread's commit
-            } else {
-                closeAtOnce();
-            }
+            releaseUnless(releaser.uncommitted.keep(lease));
         }
 
         @Override
-        public void closeAtOnce() {
-            releaser.close(lease);
+        public void closeWithoutWrites() {
+            releaseUnless(releaser.uncommitted.keepForEarlierLease(lease));
+        }
+
+        private void releaseUnless(boolean isKept) {
+            if (isKept) {
+                bindTo(Thread.currentThread()); // a client that closes waits for this thread's commit
+            } else {
+                releaser.close(lease);
+            }
         }
 
         @Override

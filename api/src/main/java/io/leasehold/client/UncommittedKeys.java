@@ -22,12 +22,15 @@ import org.jspecify.annotations.NullMarked;
  * limit, because the transaction may need a row or a key of the next holder. Thread-safe.
  */
 @NullMarked
+@SuppressWarnings({"UndefinedEquals", "CollectionUndefinedEquality"
+}) // why: a transaction's end is only equal to itself
 final class UncommittedKeys {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     private final Releaser releaser;
     private final ClientThreads threads;
+    private final LeaseClock clock;
 
     /** Empty under a test's clock, which may never reach the limit. */
     private final Optional<ThreadLeases> framework;
@@ -40,24 +43,34 @@ final class UncommittedKeys {
     UncommittedKeys(Releaser releaser, ClientThreads threads, LeaseClock clock) {
         this.releaser = releaser;
         this.threads = threads;
+        this.clock = clock;
         this.framework = clock instanceof RunningClock ? ThreadLeases.OF_FRAMEWORK : Optional.empty();
+    }
+
+    /** What a key waits for. It passes from lease to lease if the thread takes the key again, so that neither its transaction nor its limit is forgotten. */
+    record Wait(Thread thread, CompletableFuture<Void> end, Deadline limit) {
+
+        private boolean isOfThisThread() {
+            return thread.equals(Thread.currentThread());
+        }
     }
 
     /** One key that waits for the transactions of a thread. */
     final class Kept {
         final HeldLease lease;
-        private final Thread thread = Thread.currentThread();
+        private final Wait wait;
         private final Set<Kept> ofTransaction;
-        private volatile LeaseScheduler.Timer limit = () -> {};
+        private volatile LeaseScheduler.Timer timer = () -> {};
 
-        private Kept(HeldLease lease, Set<Kept> ofTransaction) {
+        private Kept(HeldLease lease, Wait wait) {
             this.lease = lease;
-            this.ofTransaction = ofTransaction;
+            this.wait = wait;
+            this.ofTransaction = keysOf(wait.end());
         }
 
         /** Blocks. A release may be repeated, so it does no harm if the limit and the transaction end together. */
         void free() {
-            limit.cancel();
+            timer.cancel();
             try {
                 releaser.close(lease);
             } finally {
@@ -67,7 +80,8 @@ final class UncommittedKeys {
         }
 
         /** A new lease of the same thread has taken its place in the record. */
-        void replaced() {
+        void replacedBy(HeldLease next) {
+            next.earlierWait = wait;
             lease.isFreed = true;
             KeyCache.freed(lease.fence.leaseId());
             free();
@@ -76,21 +90,39 @@ final class UncommittedKeys {
 
     /** Ends the lease, and frees its key later. False if the caller is to free it now. */
     boolean keep(HeldLease lease) {
-        Optional<CompletableFuture<Void>> end = framework.flatMap(ThreadLeases::endOfTransactions);
-        if (end.isEmpty() || !mayKeep(lease)) {
+        return earlierWait(lease)
+                .or(() -> framework
+                        .flatMap(ThreadLeases::endOfTransactions)
+                        .map(end -> new Wait(Thread.currentThread(), end, new Deadline(MAX_WAIT, clock))))
+                .map(wait -> keep(lease, wait))
+                .orElse(false);
+    }
+
+    /** As {@link #keep}, for a lease whose own work has nothing left to commit. */
+    boolean keepForEarlierLease(HeldLease lease) {
+        return earlierWait(lease).map(wait -> keep(lease, wait)).orElse(false);
+    }
+
+    /** An earlier transaction that is still open encloses the present one, and so ends later. */
+    private static Optional<Wait> earlierWait(HeldLease lease) {
+        return Optional.ofNullable(lease.earlierWait)
+                .filter(wait -> wait.isOfThisThread() && !wait.end().isDone());
+    }
+
+    private boolean keep(HeldLease lease, Wait wait) {
+        if (wait.limit().isOver() || !mayKeep(lease)) {
             return false;
         }
-        Kept known = byKey.get(lease.fence.key());
-        if (known != null && known.lease.equals(lease)) {
-            return true;
+        String key = lease.fence.key();
+        Kept known = byKey.get(key);
+        if (known == null || !known.lease.equals(lease)) {
+            Kept kept = new Kept(lease, wait);
+            kept.ofTransaction.add(kept);
+            byKey.put(key, kept); // must precede the end, so that a client that closes finds the lease
+            lease.end(LossReason.RESIGNED);
+            kept.timer = threads.scheduler.schedule(
+                    () -> threads.release(kept::free), wait.limit().left());
         }
-        Kept kept = new Kept(lease, keysOf(end.get()));
-        kept.ofTransaction.add(kept);
-        byKey.put(
-                lease.fence.key(),
-                kept); // must precede the end: a client that closes finds the lease in one of both places
-        lease.end(LossReason.RESIGNED);
-        kept.limit = threads.scheduler.schedule(() -> threads.release(kept::free), MAX_WAIT);
         return true;
     }
 
@@ -133,7 +165,7 @@ final class UncommittedKeys {
 
     /** The key, if it waits for a transaction of the calling thread. That thread must not wait for itself. */
     Optional<Kept> ofThisThread(String key) {
-        return Optional.ofNullable(byKey.get(key)).filter(kept -> kept.thread.equals(Thread.currentThread()));
+        return Optional.ofNullable(byKey.get(key)).filter(kept -> kept.wait.isOfThisThread());
     }
 
     List<HeldLease> leases() {

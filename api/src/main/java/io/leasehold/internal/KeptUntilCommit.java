@@ -14,16 +14,16 @@ public interface KeptUntilCommit {
         void freeKeyOfThisThread(String key);
     }
 
-    /** As {@link Lease#close} outside any transaction. */
-    void closeAtOnce();
+    /** As {@link Lease#close}, but the key waits only for a transaction in which an earlier lease of it was closed. */
+    void closeWithoutWrites();
 
     /** Completes when the key's release has been tried. */
     CompletableFuture<Void> keyFreed();
 
     /** For a lease under which no transaction has anything left to commit. */
-    static void closeAtOnce(Lease lease) {
+    static void closeWithoutWrites(Lease lease) {
         if (lease instanceof KeptUntilCommit known) {
-            known.closeAtOnce();
+            known.closeWithoutWrites();
         } else {
             lease.close();
         }

@@ -334,9 +334,9 @@ final class MovingLease implements Lease, Abandonable, ThreadBound, KeptUntilCom
     }
 
     @Override
-    public void closeAtOnce() {
+    public void closeWithoutWrites() {
         boolean unused = resign();
-        parts().forEach(part -> KeptUntilCommit.closeAtOnce(part));
+        parts().forEach(part -> KeptUntilCommit.closeWithoutWrites(part));
     }
 
     @Override

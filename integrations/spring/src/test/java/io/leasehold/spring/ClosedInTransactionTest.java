@@ -16,6 +16,7 @@ import io.leasehold.move.StoreMove;
 import io.leasehold.recipe.LeaseLock;
 import io.leasehold.recipe.LeaseSet;
 import io.leasehold.recipe.Permits;
+import io.leasehold.spring.internal.scope.OpenTransactions;
 import io.leasehold.testing.ManualClock;
 import io.leasehold.testing.TestLeases;
 import java.lang.reflect.Proxy;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -184,6 +186,64 @@ class ClosedInTransactionTest {
             return waiter.isDone();
         });
         waiter.get().close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            ints = {TransactionDefinition.PROPAGATION_REQUIRES_NEW, TransactionDefinition.PROPAGATION_NOT_SUPPORTED})
+    void aKeyThatIsTakenAgainStillWaitsForTheFirstTransaction(int propagation) throws Exception {
+        inTransaction(() -> {
+            leases.acquire("k").close();
+            inTransaction(propagation, () -> leases.acquire("k").close());
+            assertThat(isTaken("k")).isTrue();
+        });
+        assertThat(isTaken("k")).isFalse();
+    }
+
+    @Test
+    void alsoAfterASetThatHasFailed() throws Exception {
+        try (Lease busy = other.acquire("b")) {
+            inTransaction(() -> {
+                leases.acquire("a").close();
+                assertThatThrownBy(() ->
+                                LeaseSet.acquire(leases, List.of(LeaseSpec.of("a"), LeaseSpec.of("b")), Duration.ZERO))
+                        .isInstanceOf(LeaseHeldByOtherException.class);
+                assertThat(isTaken("a")).isTrue();
+            });
+        }
+        assertThat(isTaken("a")).isFalse();
+    }
+
+    @Test
+    void theFiveSecondsCountFromTheFirstClose() {
+        inTransaction(() -> {
+            leases.acquire("between").close();
+            leases.acquire("during").close();
+            time.advance(Duration.ofSeconds(4));
+            leases.acquire("between").close();
+            try (Lease again = leases.acquire("during")) {
+                time.advance(Duration.ofSeconds(1));
+                await().atMost(MAX_WAIT).until(() -> !isTaken("between"));
+                assertThat(isTaken("during")).isTrue();
+            }
+            assertThat(isTaken("during")).isFalse();
+        });
+    }
+
+    @Test
+    void aCallbackAfterTheCommitHasNothingToWaitFor() {
+        OpenTransactions.watch(manager);
+        FutureTask<Boolean> isKept = new FutureTask<>(() -> {
+            leases.acquire("k").close();
+            return isTaken("k");
+        });
+        inTransaction(() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                isKept.run();
+            }
+        }));
+        assertThat(isKept).succeedsWithin(MAX_WAIT).isEqualTo(false);
     }
 
     @Test

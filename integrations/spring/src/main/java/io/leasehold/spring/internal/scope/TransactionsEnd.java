@@ -20,6 +20,9 @@ public final class TransactionsEnd implements TransactionSynchronization {
     /** Empty if the thread has no transaction. */
     public static Optional<CompletableFuture<Void>> ofThisThread() {
         boolean isSynchronized = TransactionSynchronizationManager.isSynchronizationActive();
+        if (!isSynchronized && TransactionSynchronizationManager.isActualTransactionActive()) {
+            return Optional.empty(); // Spring runs the callbacks of a transaction that has ended
+        }
         TransactionsEnd known = isSynchronized ? OF_THREAD.get() : null;
         if (known != null && !known.ended.isDone()) {
             return Optional.of(known.ended);
