@@ -112,7 +112,7 @@ final class TableCheck {
     }
 
     /** Both requests may be repeated: a second creation finds the table there, and changes nothing. */
-    private <A> A send(Function<DynamoDbClient, A> request) {
+    private <A> A send(String step, Function<DynamoDbClient, A> request) {
         try {
             return requests.send(
                     deadline.left(),
@@ -124,28 +124,30 @@ final class TableCheck {
             if (e instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
             }
-            throw DynamoDbErrors.ofRead("checking table " + table, e);
+            throw DynamoDbErrors.ofRead(step + " table " + table, e);
         }
     }
 
     private TableDescription describe() {
-        return send(client -> client.describeTable(request -> request.tableName(table)))
+        return send("describing", client -> client.describeTable(request -> request.tableName(table)))
                 .table();
     }
 
     private Optional<TableDescription> create() {
         try {
-            return Optional.of(send(client -> client.createTable(request -> request.tableName(table)
-                            .billingMode(BillingMode.PAY_PER_REQUEST)
-                            .deletionProtectionEnabled(true)
-                            .attributeDefinitions(AttributeDefinition.builder()
-                                    .attributeName(key)
-                                    .attributeType(ScalarAttributeType.S)
-                                    .build())
-                            .keySchema(KeySchemaElement.builder()
-                                    .attributeName(key)
-                                    .keyType(KeyType.HASH)
-                                    .build())))
+            return Optional.of(send(
+                            "creating",
+                            client -> client.createTable(request -> request.tableName(table)
+                                    .billingMode(BillingMode.PAY_PER_REQUEST)
+                                    .deletionProtectionEnabled(true)
+                                    .attributeDefinitions(AttributeDefinition.builder()
+                                            .attributeName(key)
+                                            .attributeType(ScalarAttributeType.S)
+                                            .build())
+                                    .keySchema(KeySchemaElement.builder()
+                                            .attributeName(key)
+                                            .keyType(KeyType.HASH)
+                                            .build())))
                     .tableDescription());
         } catch (ResourceInUseException e) {
             return Optional.empty();

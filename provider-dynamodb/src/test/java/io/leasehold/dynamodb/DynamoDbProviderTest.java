@@ -19,6 +19,9 @@ import io.leasehold.spi.WriteLeaseProvider.Heartbeat;
 import io.leasehold.spi.WriteLeaseProvider.HeartbeatResult;
 import io.leasehold.spi.WriteLeaseProvider.LeaseGuard;
 import io.leasehold.spi.WriteLeaseProvider.ReleaseRequest;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -271,6 +274,20 @@ class DynamoDbProviderTest {
                                 .map(Thread::getName)
                                 .filter(name -> name.startsWith("leasehold-dynamodb")))
                         .isEmpty());
+    }
+
+    @Test
+    void aSilentEndpointNamesTheSameStep() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> DynamoDbLeases.using(TABLE)
+                            .region("eu-west-1")
+                            .endpoint("http://127.0.0.1:" + silent.getLocalPort())
+                            .connectTimeout(Duration.ofMillis(300))
+                            .credentials(DynamoDbLocal.CREDENTIALS)
+                            .open())
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("describing table " + TABLE);
+        }
     }
 
     @Test
