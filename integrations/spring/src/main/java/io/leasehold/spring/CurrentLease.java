@@ -8,8 +8,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease that the calling thread works under. A {@link Leased} method enters it, and it follows work into executors that are Spring beans. For other
- * threads there is {@link #propagate(Runnable)}. Reactive code and coroutines change their thread, so they take a parameter of type {@link Lease} or
+ * The lease that the calling thread works under. A {@link Leased} method enters it, and so does the start of a {@link LeaderOnly} bean.
+ * It follows work into executors that are Spring beans. For other threads there is {@link #propagate(Runnable)}. Reactive code and coroutines change their thread, so they take a parameter of type {@link Lease} or
  * {@link Fence} instead.
  */
 public final class CurrentLease {
@@ -19,7 +19,7 @@ public final class CurrentLease {
     /**
      * Finds the innermost lease.
      *
-     * @return empty outside of {@link Leased} methods; the lease may be over
+     * @return empty if the thread works under no lease; the lease may be over
      */
     public static Optional<Lease> find() {
         return LeaseScope.current();
@@ -29,7 +29,7 @@ public final class CurrentLease {
      * The lease's fence, to be passed to a resource that checks it.
      *
      * @return key, token and lease id
-     * @throws IllegalStateException outside of {@link Leased} methods
+     * @throws IllegalStateException if the thread works under no lease
      */
     public static Fence fence() {
         return find().map(Lease::fence)
