@@ -19,6 +19,8 @@ import java.util.TreeSet;
  * @param takeoverBound the longest time beyond the ttl until a waiter is granted after a holder's death
  * @param requestsPerTtlWaiting the most requests one waiter sends per ttl while nothing changes
  * @param pollInterval the shortest time between two requests of a waiter, while turns are short and the back end does not notify
+ * @param callsPerRequest how many calls for different keys can share one request. The client admits so many for each of the provider's
+ *     {@linkplain io.leasehold.spi.WriteLeaseProvider#maxConcurrentRequests requests}. The calls for one key get no more room from that
  */
 public record ProviderTraits(
         Set<Capability> capabilities,
@@ -28,17 +30,47 @@ public record ProviderTraits(
         WaitBound wakeUpBound,
         WaitBound takeoverBound,
         int requestsPerTtlWaiting,
-        Duration pollInterval) {
+        Duration pollInterval,
+        int callsPerRequest) {
 
     /** The largest ttl any provider accepts: 24 days fit a signed 32-bit count of milliseconds. */
     public static final Duration LARGEST_TTL = Duration.ofDays(24);
 
     private static final Duration SECOND = Duration.ofSeconds(1);
 
-    /** Copies the collections. */
+    /**
+     * Copies the collections.
+     *
+     * @throws IllegalArgumentException if {@code callsPerRequest} is below 1
+     */
     public ProviderTraits {
+        if (callsPerRequest < 1) {
+            throw new IllegalArgumentException("callsPerRequest is " + callsPerRequest + "; the minimum is 1");
+        }
         capabilities = Collections.unmodifiableSet(new TreeSet<>(capabilities));
         withdrawn = Collections.unmodifiableMap(new TreeMap<>(withdrawn));
+    }
+
+    /** Traits of a provider that sends each call's requests by themselves. */
+    public ProviderTraits(
+            Set<Capability> capabilities,
+            Map<Capability, String> withdrawn,
+            Duration smallestTtl,
+            Duration largestTtl,
+            WaitBound wakeUpBound,
+            WaitBound takeoverBound,
+            int requestsPerTtlWaiting,
+            Duration pollInterval) {
+        this(
+                capabilities,
+                withdrawn,
+                smallestTtl,
+                largestTtl,
+                wakeUpBound,
+                takeoverBound,
+                requestsPerTtlWaiting,
+                pollInterval,
+                1);
     }
 
     /**
@@ -58,7 +90,15 @@ public record ProviderTraits(
     /** These traits with other bounds for waiters, which may grow with the ttl. */
     public ProviderTraits withWaiting(WaitBound wakeUp, WaitBound takeover, int requestsPerTtl) {
         return new ProviderTraits(
-                capabilities, withdrawn, smallestTtl, largestTtl, wakeUp, takeover, requestsPerTtl, pollInterval);
+                capabilities,
+                withdrawn,
+                smallestTtl,
+                largestTtl,
+                wakeUp,
+                takeover,
+                requestsPerTtl,
+                pollInterval,
+                callsPerRequest);
     }
 
     /** These traits with another pause between the requests of a waiter. Choose a short one if a read costs little. */
@@ -71,7 +111,22 @@ public record ProviderTraits(
                 wakeUpBound,
                 takeoverBound,
                 requestsPerTtlWaiting,
-                shortest);
+                shortest,
+                callsPerRequest);
+    }
+
+    /** These traits for a provider that lets so many calls share a request, as with group commit. */
+    public ProviderTraits withCallsPerRequest(int calls) {
+        return new ProviderTraits(
+                capabilities,
+                withdrawn,
+                smallestTtl,
+                largestTtl,
+                wakeUpBound,
+                takeoverBound,
+                requestsPerTtlWaiting,
+                pollInterval,
+                calls);
     }
 
     /**
@@ -85,7 +140,15 @@ public record ProviderTraits(
         Map<Capability, String> lost = new TreeMap<>(withdrawn);
         lost.put(capability, reason);
         return new ProviderTraits(
-                kept, lost, smallestTtl, largestTtl, wakeUpBound, takeoverBound, requestsPerTtlWaiting, pollInterval);
+                kept,
+                lost,
+                smallestTtl,
+                largestTtl,
+                wakeUpBound,
+                takeoverBound,
+                requestsPerTtlWaiting,
+                pollInterval,
+                callsPerRequest);
     }
 
     /** These traits with a promise that was withdrawn. */
@@ -95,7 +158,15 @@ public record ProviderTraits(
         Map<Capability, String> lost = new TreeMap<>(withdrawn);
         lost.remove(capability);
         return new ProviderTraits(
-                kept, lost, smallestTtl, largestTtl, wakeUpBound, takeoverBound, requestsPerTtlWaiting, pollInterval);
+                kept,
+                lost,
+                smallestTtl,
+                largestTtl,
+                wakeUpBound,
+                takeoverBound,
+                requestsPerTtlWaiting,
+                pollInterval,
+                callsPerRequest);
     }
 
     /**

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A call keeps its place for all its requests. Releases go first, and the others in the order of their arrival. Each key can get one place. All further
  * calls for keys that have one share a third of the places, so a key that hangs cannot take them all. Releases that nobody waits for get another third at
  * most, because they pile up when many keys hang.
+ *
+ * <p>If calls can share a request, there are that many times as many places. The share of further calls stays as it is, because each may need a request of its own.
  */
 final class Admission {
 
@@ -107,11 +109,16 @@ final class Admission {
         private final Deque<Place> deferred = new ArrayDeque<>(0);
     }
 
-    /** Admits every call at once if the store declares no limit. */
-    Admission(OptionalInt maxConcurrentRequests, LeaseClock clock, Blocking blocking) {
+    /**
+     * Admits every call at once if the store declares no limit.
+     *
+     * @param callsPerRequest see {@link io.leasehold.ProviderTraits#callsPerRequest}
+     */
+    Admission(OptionalInt maxConcurrentRequests, int callsPerRequest, LeaseClock clock, Blocking blocking) {
         int requests = maxConcurrentRequests.orElse(0);
-        this.places = requests <= 0 ? 0 : (int) Math.max(1, requests * 3L / 4);
-        this.mostShared = places / 3;
+        long ofCalls = requests <= 0 ? 0 : Math.max(1, requests * 3L / 4);
+        this.places = Math.clamp(ofCalls * callsPerRequest, 0, Integer.MAX_VALUE);
+        this.mostShared = (int) (ofCalls / 3);
         this.clock = clock;
         this.blocking = blocking;
     }
@@ -177,7 +184,7 @@ final class Admission {
     @GuardedBy("this")
     private void admitNext() {
         while (taken < places) {
-            boolean isBackgroundDue = !background.isEmpty() && takenInBackground < Math.max(1, mostShared);
+            boolean isBackgroundDue = !background.isEmpty() && takenInBackground < Math.max(1, places / 3);
             Place next = (!releases.isEmpty() ? releases : isBackgroundDue ? background : others).pollFirst();
             if (next == null) {
                 return;

@@ -113,7 +113,7 @@ final class ProviderConnection implements AutoCloseable {
     ProviderConnection(Settings settings, ClientThreads threads) {
         this.settings = settings;
         this.threads = threads;
-        this.admission = new Admission(OptionalInt.empty(), settings.clock(), settings.blocking());
+        this.admission = new Admission(OptionalInt.empty(), 1, settings.clock(), settings.blocking());
     }
 
     void connect() {
@@ -135,6 +135,7 @@ final class ProviderConnection implements AutoCloseable {
         }
         admission = new Admission(
                 Objects.requireNonNullElse(opened.maxConcurrentRequests(), OptionalInt.empty()),
+                opened.traits().callsPerRequest(),
                 settings.clock(),
                 settings.blocking());
         isLockService = opened.isLockService();

@@ -1,10 +1,13 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.LeaseRecord;
+import io.leasehold.jdbc.WriteSql.Assignment;
+import io.leasehold.jdbc.WriteSql.Update;
 import io.leasehold.recordstore.RecordStore;
 import io.leasehold.recordstore.json.GrantText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The statement of {@link RecordStore#grantIfIdle}, without the conditions that each grant has. The generation is counted from the row's version. A
@@ -12,7 +15,7 @@ import java.util.List;
  */
 final class IdleGrantSql {
 
-    private static final String OF_POSTGRESQL = update(
+    private static final Update OF_POSTGRESQL = update(
             "split_part(version, '/', 1)",
             "bigint",
             "cast(? as text) || {next} || cast(? as text)",
@@ -21,7 +24,7 @@ final class IdleGrantSql {
                     + " and strpos(record, cast(? as text) || {last} || '\"') = 1 and strpos(record, ?) = 0");
 
     /** The answer carries the value of {@code last_insert_id}. The version is assigned last, because each assignment sees those before it. */
-    private static final String OF_MYSQL = update(
+    private static final Update OF_MYSQL = update(
             "substring_index(version, '/', 1)",
             "signed",
             "concat({toText}, last_insert_id({next}), {toText})",
@@ -37,16 +40,20 @@ final class IdleGrantSql {
         return "(" + literal.replace("EPOCH", "' || replace({server}, '.', '[.]') || E'") + ")";
     }
 
-    private static String update(String last, String integer, String record, String version, String isReleased) {
-        return ("update leasehold set record = " + record + ", written = {now}, server = {server},"
-                        + " version = " + version + " where name = ? and case when version = ?"
+    private static Update update(String last, String integer, String record, String version, String isReleased) {
+        UnaryOperator<String> completed = sql ->
+                sql.replace("{next}", "(cast({last} as " + integer + ") + 1)").replace("{last}", last);
+        return Update.where(
+                completed.apply("name = ? and case when version = ?"
                         + " or (server = {server} and written < ? and ? <= {now} and " + isReleased + ")"
-                        + " then {next} between ? and {now} else false end")
-                .replace("{next}", "(cast({last} as " + integer + ") + 1)")
-                .replace("{last}", last);
+                        + " then {next} between ? and {now} else false end"),
+                new Assignment("record", completed.apply(record)),
+                new Assignment("written", "{now}"),
+                new Assignment("server", "{server}"),
+                new Assignment("version", completed.apply(version)));
     }
 
-    static String of(Database database) {
+    static Update of(Database database) {
         return database == Database.POSTGRESQL ? OF_POSTGRESQL : OF_MYSQL;
     }
 

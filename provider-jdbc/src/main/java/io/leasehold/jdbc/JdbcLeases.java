@@ -36,7 +36,7 @@ import javax.sql.DataSource;
  */
 public final class JdbcLeases implements ProviderBuilder {
 
-    /** That allows 15 calls at a time. */
+    /** That allows 15 requests of calls at a time. */
     static final int DEFAULT_MAX_CONNECTIONS = 20;
 
     private static final int MIN_CONNECTIONS = 4;
@@ -53,6 +53,7 @@ public final class JdbcLeases implements ProviderBuilder {
     private boolean hasGracePeriod = true;
     private int maxConnections = DEFAULT_MAX_CONNECTIONS;
     private Duration opening = OPENING;
+    private boolean groupsAll;
 
     private JdbcLeases(ConnectionSource database, boolean isPool) {
         this.database = database;
@@ -117,6 +118,12 @@ public final class JdbcLeases implements ProviderBuilder {
      */
     public JdbcLeases withoutGracePeriod() {
         hasGracePeriod = false;
+        return this;
+    }
+
+    /** Sends each request that can be grouped as a group, also if connections are free. So the TCK checks the statements of groups. */
+    JdbcLeases groupAll() {
+        groupsAll = true;
         return this;
     }
 
@@ -191,7 +198,8 @@ public final class JdbcLeases implements ProviderBuilder {
                             sharesSessions,
                             canCreate,
                             holdsUnicode,
-                            readsUncommitted),
+                            readsUncommitted,
+                            groupsAll ? 0 : requests.maxCalls()),
                     context);
         } catch (Exception e) {
             requests.close();

@@ -9,6 +9,9 @@ import io.leasehold.ProviderContext;
 import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.internal.text.SharedPhrases;
+import io.leasehold.jdbc.RequestGroups.Alone;
+import io.leasehold.jdbc.RequestGroups.Part;
+import io.leasehold.jdbc.SqlConnection.Work;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.BatchedReads;
 import io.leasehold.recordstore.spi.BlockingStore;
@@ -25,11 +28,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps each record in a row of a table. It runs the statements of {@link RowReader} and {@link RowWriter} as requests, and says what the database offers.
+ * Keeps each record in a row of a table. It runs the statements of {@link RowReader} and {@link RowWriter} as requests, alone or in {@link RequestGroups}, and says what the database offers.
  */
 final class JdbcRecordStore extends BlockingStore<SqlConnection> {
 
@@ -52,6 +56,8 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     private final OriginReader origins;
     private final RowWriter writer;
     private final Notifier notifier;
+    private final RequestGroups groups;
+    private final GroupStatements inGroup;
 
     /** Uses a table that exists. */
     JdbcRecordStore(
@@ -74,9 +80,15 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         this.reader = new RowReader(table, options, statements, server, state);
         this.origins = new OriginReader(table.database(), statements, state, reader);
         this.writer = new RowWriter(table, options, statements, state, reader, notifier, this::keepConnectionFor);
+        this.groups = new RequestGroups(requests, canGroup() ? options.mostAlone() : Integer.MAX_VALUE);
+        this.inGroup = new GroupStatements(statements, state, reader);
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
                 : Optional.of(new Notifications(connector, table.name(), options.scope(), clock));
+    }
+
+    private boolean canGroup() {
+        return table.database() == Database.POSTGRESQL && options.canCreate();
     }
 
     /** Tells with each read which faults of the server can lose the last commits. */
@@ -122,6 +134,17 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     }
 
     @Override
+    public Optional<Stored> read(String key, Duration timeout) throws Exception {
+        Map<String, Supplier<Stored>> found = groups.send(
+                timeout,
+                () -> Optional.of(inGroup.reading(List.of(key))),
+                time -> super.read(key, time)
+                        .map(stored -> Map.<String, Supplier<Stored>>of(key, () -> stored))
+                        .orElse(Map.of()));
+        return Optional.ofNullable(found.get(key)).map(Supplier::get);
+    }
+
+    @Override
     public void readAll(List<String> keys, Duration timeout, Answers<Optional<Stored>> answers)
             throws InterruptedException {
         Deadline deadline = new Deadline(timeout, LeaseClock.system());
@@ -129,11 +152,50 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
                 keys,
                 BatchedReads.KEYS_PER_REQUEST,
                 answers,
-                some -> requests()
-                        .send(
-                                deadline.left(),
-                                this::isTurnedAway,
-                                (connection, left) -> connection.run(left, () -> reader.readAll(connection, some))));
+                some -> groups.send(
+                        deadline.left(),
+                        () -> Optional.of(inGroup.reading(some)),
+                        time -> sendAlone(time, connection -> reader.readAll(connection, some))));
+    }
+
+    private interface SqlRequest<A> {
+        A on(SqlConnection connection) throws SQLException;
+    }
+
+    private <A> A sendAlone(Duration timeout, SqlRequest<A> request) throws Exception {
+        return requests()
+                .send(
+                        timeout,
+                        this::isTurnedAway,
+                        (connection, left) -> connection.run(left, () -> request.on(connection)));
+    }
+
+    /** Heartbeats have connections of their own, and never share the fate of a group. */
+    @Override
+    public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
+        Write write = new Write(key, expected, record);
+        Alone<Written> alone = time -> super.compareAndSet(key, expected, record, time);
+        return write.isHeartbeat() ? alone.send(timeout) : write(timeout, () -> writer.changeOf(write), alone);
+    }
+
+    @Override
+    public Written join(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
+        return write(
+                timeout,
+                () -> writer.changeOf(new Write(key, expected, record)),
+                time -> super.join(key, expected, record, time));
+    }
+
+    private Written write(Duration timeout, Work<Optional<RowChange>> change, Alone<Written> alone) throws Exception {
+        return groups.send(timeout, () -> partOf(change), alone);
+    }
+
+    private Optional<Part<RowChange, Written>> partOf(Work<Optional<RowChange>> change) {
+        try {
+            return change.run().map(inGroup::writing);
+        } catch (SQLException tooEarly) {
+            return Optional.empty(); // alone, it is repeated until the server's clock has reached its token
+        }
     }
 
     @Override
@@ -158,7 +220,15 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     protected Written create(
             SqlConnection connection, String key, LeaseRecord record, Version cleanup, Duration timeout)
             throws SQLException {
-        return connection.run(timeout, () -> writer.create(connection, Row.of(key, record, options), cleanup));
+        return connection.run(timeout, () -> writer.create(connection, key, record, cleanup));
+    }
+
+    @Override
+    public Written create(String key, LeaseRecord record, Version cleanup, Duration timeout) throws Exception {
+        return write(
+                timeout,
+                () -> writer.creationOf(key, record, cleanup),
+                time -> super.create(key, record, cleanup, time));
     }
 
     @Override
@@ -168,7 +238,11 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
 
     @Override
     public Written grantIfIdle(LeaseRecord grant, Version known, Duration timeout) throws Exception {
-        return requests().send(timeout, this::isTurnedAway, writer.idleGrant(grant, known, server));
+        RowChange change = writer.idleGrant(grant, known, server);
+        return write(
+                timeout,
+                () -> Optional.of(change),
+                time -> sendAlone(time, connection -> writer.grantIfIdle(connection, change)));
     }
 
     private void keepConnectionFor(Row row) {
@@ -196,7 +270,10 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         if (expected.isEmpty()) {
             return;
         }
-        int unused = requests().send(timeout, this::isTurnedAway, writer.deletionOf(expected));
+        boolean unused = groups.send(
+                timeout,
+                () -> Optional.of(inGroup.deleting(expected)),
+                time -> requests().send(time, this::isTurnedAway, writer.deletionOf(expected)) > 0);
     }
 
     @Override
@@ -247,6 +324,9 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     @Override
     public StoreFeatures features(StoreFeatures declared) {
         StoreFeatures.Builder live = super.features(declared).toBuilder();
+        if (canGroup()) {
+            live.callsPerRequest(RequestGroups.CALLS_PER_CONNECTION);
+        }
         if (options.believesClock()) {
             live.without(
                     Capability.CLOCK_FREE_EXPIRY,

@@ -2,6 +2,9 @@ package io.leasehold.jdbc;
 
 import io.leasehold.LeaseAdmin;
 import io.leasehold.LeaseRecord;
+import io.leasehold.jdbc.WriteSql.Assignment;
+import io.leasehold.jdbc.WriteSql.Insert;
+import io.leasehold.jdbc.WriteSql.Update;
 import io.leasehold.recordstore.RecordStore.Stored;
 import io.leasehold.recordstore.RecordStore.Version;
 import io.leasehold.recordstore.RecordStore.Write;
@@ -13,53 +16,58 @@ import io.leasehold.recordstore.spi.ServerLife;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Writes and deletes rows, and has waiters notified of a write. Each write is one request, whose condition the server checks. Thread-safe. */
 final class RowWriter {
 
-    private static final String INSERT = "insert into leasehold (version, record, name, written, server)"
-            + " values (?, {toText}, ?, " + RowReader.NOW_IF_COMMITS + ", {server})";
-    private static final String UPDATE =
-            "update leasehold set version = ?, record = {toText}, written = {now}, server = {server}"
-                    + " where name = ? and version = ? and not ({readOnly}){commits}{lockTimeout}";
+    private static final String ON_PRIMARY = "not ({readOnly}){commits}{lockTimeout}";
+
+    /** A grant counts only on the server that it was decided for, and only if that has not crashed since. */
+    private static final String ON_SERVER = "? = concat({server}, ' ', {start})";
+
+    static final String HAS_VERSION = "name = ? and version = ?";
+
+    private static final Insert INSERT =
+            new Insert("values (?, {toText}, ?, " + RowReader.NOW_IF_COMMITS + ", {server})");
+    private static final Update UPDATE = update("{now}");
+
+    /** For a bystander's write. The order of the assignments matters: on MySQL, each sees those before it. */
+    private static final Update UPDATE_KEEPING_AGE = update("case when server = {server} then written else {now} end");
 
     /** A first grant is selected from the row of the cleanup, so there is none if that has another version. */
-    private static final String CREATE = " into leasehold (version, record, name, written, server)"
-            + " select ?, {toText}, ?, {now}, {server} from leasehold"
-            + " where name = ? and version = ? and not ({readOnly}){commits}{lockTimeout}";
+    private static final Insert CREATE =
+            new Insert("select ?, {toText}, ?, {now}, {server} from leasehold where " + HAS_VERSION).and(ON_PRIMARY);
+
+    /** The row of a first grant, if the cleanup has another version by now. */
+    static final String IS_STALE = HAS_VERSION + " and not exists (select 1 from leasehold where " + HAS_VERSION + ")";
 
     /**
      * Ends a first grant on PostgreSQL. The insert's snapshot can miss a deletion, so a later snapshot checks the cleanup again before the commit. A
      * lock would not do there: new shared locks pass a waiting writer, so the cleanup could starve.
      */
     private static final String UNDO_IF_STALE =
-            " on conflict do nothing; delete from leasehold where name = ? and version = ?"
-                    + " and not exists (select 1 from leasehold where name = ? and version = ?); commit";
+            " on conflict do nothing; delete from leasehold where " + IS_STALE + "; commit";
 
-    /** A grant counts only on the server that it was decided for, and only if that has not crashed since. */
-    private static final String ON_SERVER = " and ? = concat({server}, ' ', {start})";
-
-    /** For a bystander's write. The order of the assignments matters: on MySQL, each sees those before it. */
-    private static final String UPDATE_KEEPING_AGE =
-            UPDATE.replace("written = {now}", "written = case when server = {server} then written else {now} end");
-
-    private static final String OF_EACH_GRANT = " and not ({readOnly}){commits}{lockTimeout}" + ON_SERVER;
+    private static final Update IDLE_GRANT_ON_POSTGRESQL = idleGrantOn(Database.POSTGRESQL);
+    private static final Update IDLE_GRANT_ON_MYSQL = idleGrantOn(Database.MYSQL);
 
     /** The read shows the row from before the update, and its last column the version that the update has written. */
-    private static final String IDLE_GRANT_AND_READ =
-            "with granted as (" + IdleGrantSql.of(Database.POSTGRESQL) + OF_EACH_GRANT + " returning version) "
-                    + RowReader.READ.replace(" from (", ", (select version from granted) from (");
+    private static final String IDLE_GRANT_AND_READ = "with granted as (" + IDLE_GRANT_ON_POSTGRESQL.text()
+            + " returning version) " + RowReader.READ.replace(" from (", ", (select version from granted) from (");
 
-    private static final String IDLE_GRANT_ON_MYSQL = IdleGrantSql.of(Database.MYSQL) + OF_EACH_GRANT;
+    /** Each statement that may be a grant, with the condition of a grant. */
+    private static final Map<WriteSql, WriteSql> OF_GRANT = Stream.<WriteSql>of(UPDATE, UPDATE_KEEPING_AGE, CREATE)
+            .collect(Collectors.toUnmodifiableMap(sql -> sql, sql -> sql.and(ON_SERVER)));
 
     /**
      * Follows an update that waiters need to know of, in the same request. The notification has a transaction of its own, see {@link Notifier}. The
@@ -72,7 +80,7 @@ final class RowWriter {
     /** PostgreSQL's state for each statement after an error within a transaction. */
     private static final String IN_FAILED_TRANSACTION = "25P02";
 
-    private static final String DELETE = "delete from leasehold where name = ? and version = ?{commits}{lockTimeout}";
+    private static final String DELETE = "delete from leasehold where " + HAS_VERSION + "{commits}{lockTimeout}";
 
     private final Table table;
     private final StoreOptions options;
@@ -99,34 +107,76 @@ final class RowWriter {
         this.onApplied = onApplied;
     }
 
+    private static Update update(String written) {
+        return Update.where(
+                        HAS_VERSION,
+                        new Assignment("version", "?"),
+                        new Assignment("record", "{toText}"),
+                        new Assignment("written", written),
+                        new Assignment("server", "{server}"))
+                .and(ON_PRIMARY);
+    }
+
+    private static Update idleGrantOn(Database database) {
+        return IdleGrantSql.of(database).and(ON_PRIMARY).and(ON_SERVER);
+    }
+
     Written write(SqlConnection connection, Write write) throws SQLException {
         state.requireWritable();
-        LeaseRecord record = write.record();
-        Row row = Row.of(write.key(), record, options);
-        List<Object> values = row.values(table.database());
-        String sql = INSERT;
-        if (!write.expected().equals(Version.ABSENT)) {
-            sql = write.expected().keepsAge(record) ? UPDATE_KEEPING_AGE : UPDATE;
-            values.add(write.expected().text());
-            boolean isGrant = !write.expected().text().startsWith(record.generation() + "/");
-            if (isGrant && !record.incarnation().isEmpty()) {
-                Optional<String> epoch = state.epochFor(record);
-                if (epoch.isEmpty()) {
-                    return Written.REFUSED;
-                }
-                sql += ON_SERVER;
-                values.add(epoch.get());
-            }
+        Optional<RowChange> change = changeOf(write);
+        if (change.isEmpty()) {
+            return Written.REFUSED;
         }
+        LeaseRecord record = write.record();
         boolean hasWaiters = !record.queue().isEmpty() || !record.claim().isZero();
         if (hasWaiters
                 && !isLocalTurn(write)
                 && isNotified(record)
                 && options.canCreate()
                 && !write.expected().equals(Version.ABSENT)) {
-            return updateAndNotify(connection, sql, values, row, write.expected());
+            return updateAndNotify(connection, change.get(), write.expected());
         }
-        return isApplied(connection, sql, values) ? appliedWithoutHurry(row) : Written.REFUSED;
+        return isApplied(connection, change.get().sql().text(), change.get().values())
+                ? appliedWithoutHurry(change.get().row())
+                : Written.REFUSED;
+    }
+
+    /** Empty if the write is refused before it is sent, see {@link ServerState#epochFor}. */
+    Optional<RowChange> changeOf(Write write) throws SQLException {
+        LeaseRecord record = write.record();
+        Row row = Row.of(write.key(), record, options);
+        List<Object> values = row.values(table.database());
+        if (write.expected().equals(Version.ABSENT)) {
+            return Optional.of(change(row, INSERT, values, List.of()));
+        }
+        WriteSql sql = write.expected().keepsAge(record) ? UPDATE_KEEPING_AGE : UPDATE;
+        values.add(write.expected().text());
+        boolean isGrant = !write.expected().text().startsWith(record.generation() + "/");
+        return isGrant ? grant(row, sql, values, List.of()) : Optional.of(change(row, sql, values, List.of()));
+    }
+
+    /** As {@link #changeOf}, for the first grant of a key. */
+    Optional<RowChange> creationOf(String key, LeaseRecord record, Version cleanup) throws SQLException {
+        Row row = Row.of(key, record, options);
+        String ofCleanup = KeyNames.of(LeaseAdmin.CLEANUP);
+        List<Object> values = row.values(table.database());
+        values.addAll(List.of(ofCleanup, cleanup.text()));
+        return grant(row, CREATE, values, List.of(row.name(), row.version(), ofCleanup, cleanup.text()));
+    }
+
+    private Optional<RowChange> grant(Row row, WriteSql sql, List<Object> values, List<Object> staleness)
+            throws SQLException {
+        if (row.record().incarnation().isEmpty()) {
+            return Optional.of(change(row, sql, values, staleness));
+        }
+        return state.epochFor(row.record()).map(epoch -> {
+            values.add(epoch);
+            return change(row, Objects.requireNonNull(OF_GRANT.get(sql)), values, staleness);
+        });
+    }
+
+    private RowChange change(Row row, WriteSql sql, List<Object> values, List<Object> staleness) {
+        return new RowChange(row, sql, values, staleness, _ -> appliedWithoutHurry(row));
     }
 
     /** A release that grants the key to a caller of its own client names no mailbox. That caller learns of it from the answer, and the others can wait. */
@@ -137,11 +187,11 @@ final class RowWriter {
                 && !write.expected().keepsAge(record);
     }
 
-    private Written updateAndNotify(
-            SqlConnection connection, String update, List<Object> values, Row row, Version expected)
-            throws SQLException {
+    private Written updateAndNotify(SqlConnection connection, RowChange update, Version expected) throws SQLException {
+        Row row = update.row();
+        List<Object> values = new ArrayList<>(update.values());
         values.addAll(List.of(table.name(), row.message(), row.name(), row.version(), row.name(), row.version()));
-        String all = "begin isolation level read committed; " + update + NOTIFY_OR_READ;
+        String all = "begin isolation level read committed; " + update.sql().text() + NOTIFY_OR_READ;
         try (PreparedStatement request = statements.prepare(connection, all, values.toArray())) {
             request.execute();
             request.getMoreResults();
@@ -165,7 +215,7 @@ final class RowWriter {
         try {
             now = reader.read(connection, row.key());
         } catch (SQLException second) {
-            rollBackAfter(error, connection);
+            connection.rollBackAfter(error);
             throw SqlErrors.hasState(second, IN_FAILED_TRANSACTION) || !SqlErrors.isRefusal(error)
                     ? error
                     : new SQLException(
@@ -178,37 +228,30 @@ final class RowWriter {
         return version.text().equals(row.version()) ? applied(row) : new Written(Optional.empty(), now);
     }
 
-    Written create(SqlConnection connection, Row row, Version cleanup) throws SQLException {
+    Written create(SqlConnection connection, String key, LeaseRecord record, Version cleanup) throws SQLException {
         state.requireWritable();
-        List<Object> ofCleanup = List.of(KeyNames.of(LeaseAdmin.CLEANUP), cleanup.text());
-        List<Object> values = row.values(table.database());
-        values.addAll(ofCleanup);
-        String sql = CREATE;
-        if (!row.record().incarnation().isEmpty()) {
-            Optional<String> epoch = state.epochFor(row.record());
-            if (epoch.isEmpty()) {
-                return Written.REFUSED;
-            }
-            sql += ON_SERVER;
-            values.add(epoch.get());
+        Optional<RowChange> creation = creationOf(key, record, cleanup);
+        if (creation.isEmpty()) {
+            return Written.REFUSED;
         }
-
+        String sql = creation.get().sql().text();
+        List<Object> values = new ArrayList<>(creation.get().values());
         boolean isCreated = switch (table.database()) {
             case POSTGRESQL -> {
-                values.addAll(List.of(row.name(), row.version()));
-                values.addAll(ofCleanup);
-                String all = "begin isolation level read committed; insert" + sql + UNDO_IF_STALE;
+                values.addAll(creation.get().staleness());
+                String all = "begin isolation level read committed; " + sql + UNDO_IF_STALE;
                 yield changedRows(connection, all, values) == 1; // 2 if the insert was undone
             }
             // without "ignore", MariaDB's driver logs a warning for each key that has a record
-            case MYSQL -> isApplied(connection, "insert ignore" + sql + " lock in share mode", values);
-            case H2 -> isApplied(connection, "insert" + sql + " for update", values);
+            case MYSQL ->
+                isApplied(connection, sql.replace("insert into", "insert ignore into") + " lock in share mode", values);
+            case H2 -> isApplied(connection, sql + " for update", values);
         };
-        return isCreated ? appliedWithoutHurry(row) : Written.REFUSED;
+        return isCreated ? appliedWithoutHurry(creation.get().row()) : Written.REFUSED;
     }
 
-    /** Prepares the grant of an idle key, and returns the request that sends it. */
-    RequestRunner.Request<SqlConnection, Written> idleGrant(LeaseRecord grant, Version known, ServerLife server) {
+    /** Prepares the grant of an idle key. */
+    RowChange idleGrant(LeaseRecord grant, Version known, ServerLife server) {
         long since = server.reachedMicros(grant.incarnation()); // on this thread: the caller cannot have given up yet
         long start = server.now().start();
         Row row = Row.of(grant.key(), grant, options);
@@ -225,17 +268,22 @@ final class RowWriter {
                     .version();
             return new Written(version, version.map(written -> new Stored(record, written)));
         };
-        return (connection, left) -> connection.run(left, () -> {
-            state.requireWritable();
-            return table.database() == Database.POSTGRESQL
-                    ? grantAndRead(connection, row, values, granted)
-                    : grantOnMySql(connection, values, granted);
-        });
+        Update sql = table.database() == Database.POSTGRESQL ? IDLE_GRANT_ON_POSTGRESQL : IDLE_GRANT_ON_MYSQL;
+        return new RowChange(row, sql, values, List.of(), granted);
     }
 
-    private Written grantAndRead(SqlConnection connection, Row row, List<Object> values, LongFunction<Written> granted)
-            throws SQLException {
-        Object[] all = Stream.concat(values.stream(), Stream.of(row.name())).toArray();
+    /** Sends an {@link #idleGrant}. */
+    Written grantIfIdle(SqlConnection connection, RowChange grant) throws SQLException {
+        state.requireWritable();
+        return table.database() == Database.POSTGRESQL
+                ? grantAndRead(connection, grant)
+                : grantOnMySql(connection, grant.values(), grant.applied());
+    }
+
+    private Written grantAndRead(SqlConnection connection, RowChange grant) throws SQLException {
+        Row row = grant.row();
+        Object[] all =
+                Stream.concat(grant.values().stream(), Stream.of(row.name())).toArray();
         try (PreparedStatement request = statements.prepare(connection, IDLE_GRANT_AND_READ, all);
                 ResultSet answer = request.executeQuery()) {
             answer.next();
@@ -243,14 +291,15 @@ final class RowWriter {
             String version = answer.getString(RowReader.ADDED_COLUMN);
             return version == null
                     ? Written.refusedFor(reader.recordIn(row.key(), answer).orElseGet(() -> Stored.absent(row.key())))
-                    : granted.apply(Long.parseLong(version.substring(0, version.indexOf('/'))));
+                    : grant.appliedAs(version);
         }
     }
 
     /** If a proxy drops the generation, this looks like a request that came twice: the client reads the record, and finds its grant. */
     private Written grantOnMySql(SqlConnection connection, List<Object> values, LongFunction<Written> granted)
             throws SQLException {
-        try (PreparedStatement update = statements.prepareForKey(connection, IDLE_GRANT_ON_MYSQL, values.toArray())) {
+        try (PreparedStatement update =
+                statements.prepareForKey(connection, IDLE_GRANT_ON_MYSQL.text(), values.toArray())) {
             if (update.executeUpdate() == 0) {
                 return Written.REFUSED;
             }
@@ -283,25 +332,13 @@ final class RowWriter {
         }
     }
 
-    /** Sends all statements of a transaction in one request. */
     private int changedRows(SqlConnection connection, String transaction, List<Object> values) throws SQLException {
         try (PreparedStatement all = statements.prepare(connection, transaction, values.toArray())) {
             int rows = 0;
-            for (all.execute(); all.getUpdateCount() >= 0; all.getMoreResults()) {
+            for (connection.executeTransaction(all); all.getUpdateCount() >= 0; all.getMoreResults()) {
                 rows += all.getUpdateCount();
             }
             return rows;
-        } catch (SQLException e) {
-            rollBackAfter(e, connection);
-            throw e;
-        }
-    }
-
-    private static void rollBackAfter(SQLException error, SqlConnection connection) {
-        try (Statement statement = connection.jdbc().createStatement()) {
-            statement.execute("rollback"); // or the connection would refuse its next user
-        } catch (SQLException broken) {
-            error.addSuppressed(broken);
         }
     }
 

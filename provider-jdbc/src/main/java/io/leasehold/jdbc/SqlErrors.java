@@ -58,6 +58,14 @@ final class SqlErrors {
                 || MYSQL_REFUSALS.contains(e.getErrorCode());
     }
 
+    /**
+     * Whether PostgreSQL has rolled the transaction back for a reason that is no {@linkplain #isRefusal refusal}, as a constraint or a trigger gives. Errors
+     * of the connection, of a pooler, of the machine and of an operator tell no outcome.
+     */
+    static boolean isObjection(SQLException e) {
+        return e.getSQLState() != null && !isRefusal(e) && !hasState(e, "08...|57...|58...|XX000|40003");
+    }
+
     /** Whether an attempt to connect has reached a server or a pool that may give a connection in a moment. */
     static boolean isNotReady(SQLException e) {
         if (hasCause(e, ConnectException.class) || hasCause(e, UnknownHostException.class)) {

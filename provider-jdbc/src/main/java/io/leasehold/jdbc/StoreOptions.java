@@ -10,6 +10,7 @@ package io.leasehold.jdbc;
  * @param canCreate false for a driver of PostgreSQL that may not take several statements in one request
  * @param holdsUnicode see {@link Table#holdsUnicode}
  * @param readsUncommitted see {@link Database#readsUncommitted}
+ * @param mostAlone how many requests may be under way before further ones join {@link RequestGroups}
  */
 record StoreOptions(
         boolean believesClock,
@@ -18,4 +19,5 @@ record StoreOptions(
         boolean sharesSessions,
         boolean canCreate,
         boolean holdsUnicode,
-        boolean readsUncommitted) {}
+        boolean readsUncommitted,
+        int mostAlone) {}

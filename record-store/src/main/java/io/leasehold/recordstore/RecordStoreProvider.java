@@ -364,7 +364,8 @@ public final class RecordStoreProvider implements WriteLeaseProvider {
                     traits.wakeUpBound(),
                     traits.takeoverBound(),
                     Math.max(traits.requestsPerTtlWaiting(), LOOKS_PER_TTL),
-                    traits.pollInterval());
+                    traits.pollInterval(),
+                    traits.callsPerRequest());
         }
     }
 

@@ -52,7 +52,8 @@ public final class StoreFeatures {
     /** {@return the capabilities and the bounds that a provider with these features reports} */
     public ProviderTraits traits() {
         ProviderTraits traits = ProviderTraits.of(values.minimumTtl, values.capabilities.toArray(Capability[]::new))
-                .withPollInterval(values.pollInterval);
+                .withPollInterval(values.pollInterval)
+                .withCallsPerRequest(values.callsPerRequest);
         for (Map.Entry<Capability, String> missing : values.withdrawn.entrySet()) {
             traits = traits.withdraw(missing.getKey(), missing.getValue());
         }
@@ -90,6 +91,7 @@ public final class StoreFeatures {
         private Optional<Waiting> waiting = Optional.empty();
         private double checksPerSecond = Double.POSITIVE_INFINITY;
         private OptionalInt maxConcurrentRequests = OptionalInt.empty();
+        private int callsPerRequest = 1;
         private boolean createsFirst;
         private boolean hasOneServer;
         private String serverEpoch = "";
@@ -108,6 +110,7 @@ public final class StoreFeatures {
             checksPerSecond = other.checksPerSecond;
             createsFirst = other.createsFirst;
             maxConcurrentRequests = other.maxConcurrentRequests;
+            callsPerRequest = other.callsPerRequest;
             hasOneServer = other.hasOneServer;
             serverEpoch = other.serverEpoch;
             mayRepeat = other.mayRepeat;
@@ -221,6 +224,20 @@ public final class StoreFeatures {
                         + "; the minimum is 2, so that one is left for heartbeats");
             }
             this.maxConcurrentRequests = OptionalInt.of(requests);
+            return this;
+        }
+
+        /**
+         * Says that the store sends the requests of several calls together while all {@linkplain #maxConcurrentRequests its requests} are under way; 1 if not
+         * set. See {@link ProviderTraits#callsPerRequest}.
+         *
+         * @throws IllegalArgumentException if it is below 1
+         */
+        public Builder callsPerRequest(int calls) {
+            if (calls < 1) {
+                throw new IllegalArgumentException("callsPerRequest is " + calls + "; the minimum is 1");
+            }
+            this.callsPerRequest = calls;
             return this;
         }
 

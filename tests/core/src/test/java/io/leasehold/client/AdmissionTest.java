@@ -33,7 +33,7 @@ class AdmissionTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Duration SHORT = Duration.ofMillis(1);
 
-    private final Admission admission = new Admission(OptionalInt.of(8), new ManualClock(), Admission.Blocking.REAL);
+    private final Admission admission = new Admission(OptionalInt.of(8), 1, new ManualClock(), Admission.Blocking.REAL);
 
     @AutoClose("shutdownNow")
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -126,7 +126,7 @@ class AdmissionTest {
 
     @Test
     void r10_13_oneKeyNeverTakesBothOfTwoPlaces() throws Exception {
-        Admission small = new Admission(OptionalInt.of(3), new ManualClock(), Admission.Blocking.REAL);
+        Admission small = new Admission(OptionalInt.of(3), 1, new ManualClock(), Admission.Blocking.REAL);
 
         assertThat(small.enter("a", Admission.Kind.OTHER, SHORT, SHORT)).isNotNull();
         assertThat(small.enter("a", Admission.Kind.OTHER, SHORT, SHORT)).isNull();
