@@ -31,10 +31,12 @@ final class Connection implements RecordStore {
     private final Scenario scenario;
     private final Machine machine;
     private final ServerLife life;
+    private final Groups groups;
 
     private final List<Watch> watches = new ArrayList<>();
     private final Deque<CompletableFuture<Void>> waitingForConnection = new ArrayDeque<>();
     private int freeConnections = Integer.MAX_VALUE;
+    private int underWay;
     private long highestVersion = 1;
     private int stepsBack;
     private boolean knewFormerLife;
@@ -45,6 +47,7 @@ final class Connection implements RecordStore {
         this.server = world.server;
         this.scenario = world.scenario;
         this.machine = machine;
+        this.groups = new Groups(world, machine);
         this.life = new ServerLife(machine);
         life.tells(server.epoch(), server.micros(), server.startMicros());
         stepsBack = server.stepsBack();
@@ -236,8 +239,20 @@ final class Connection implements RecordStore {
         return exchange(what, timeout, reply -> reply.accept(request.get()));
     }
 
-    /** A request keeps its connection until its answer or its timeout. */
+    /** Where requests form groups, only one goes alone. A world has too few callers for more. */
     private <T> T exchange(String what, Duration timeout, Consumer<Consumer<T>> request) throws IOException {
+        if (!scenario.groupsRequests || what.equals("heartbeat")) {
+            return sendAlone(what, timeout, request);
+        }
+        try {
+            return ++underWay > 1 ? send(what, timeout, request, groups::join) : sendAlone(what, timeout, request);
+        } finally {
+            underWay--;
+        }
+    }
+
+    /** A request keeps its connection until its answer or its timeout. */
+    private <T> T sendAlone(String what, Duration timeout, Consumer<Consumer<T>> request) throws IOException {
         Duration left = timeout;
         if (freeConnections > 0) {
             freeConnections--;
@@ -253,7 +268,7 @@ final class Connection implements RecordStore {
             left = deadline.left();
         }
         try {
-            return send(what, left, request);
+            return send(what, left, request, alone -> carry(what, alone));
         } finally {
             if (waitingForConnection.isEmpty()) {
                 freeConnections++;
@@ -263,7 +278,16 @@ final class Connection implements RecordStore {
         }
     }
 
-    private <T> T send(String what, Duration timeout, Consumer<Consumer<T>> request) throws IOException {
+    private void carry(String what, Groups.Request request) {
+        world.network.send(new Message(machine, Leg.REQUEST, what), () -> {
+            if (server.isUp()) {
+                request.serve(answer -> world.network.send(new Message(machine, Leg.ANSWER, what), answer));
+            }
+        });
+    }
+
+    private <T> T send(String what, Duration timeout, Consumer<Consumer<T>> request, Consumer<Groups.Request> carrier)
+            throws IOException {
         CompletableFuture<Optional<Answer<T>>> first = new CompletableFuture<>();
         world.time.await(wake -> {
             Consumer<Optional<Answer<T>>> end = answer -> machine.whenAwake(() -> {
@@ -274,18 +298,16 @@ final class Connection implements RecordStore {
             VirtualTime.Event timer = world.time.after(
                     Math.min(scenario.longestCall, VirtualTime.seconds(timeout)) / machine.rate,
                     () -> end.accept(Optional.empty()));
-            world.network.send(new Message(machine, Leg.REQUEST, what), () -> {
-                if (server.isUp()) {
-                    server.requests++;
-                    request.accept(value -> {
-                        Answer<T> answer = new Answer<>(
-                                value, server.epoch(), server.micros(), server.startMicros(), server.stepsBack());
-                        world.network.send(new Message(machine, Leg.ANSWER, what), () -> {
-                            timer.cancel();
-                            end.accept(Optional.of(answer));
-                        });
+            carrier.accept(reply -> {
+                server.requests++;
+                request.accept(value -> {
+                    Answer<T> answer = new Answer<>(
+                            value, server.epoch(), server.micros(), server.startMicros(), server.stepsBack());
+                    reply.accept(() -> {
+                        timer.cancel();
+                        end.accept(Optional.of(answer));
                     });
-                }
+                });
             });
         });
         if (first.join().isEmpty()) {

@@ -19,7 +19,7 @@ final class Network {
         STATEMENT
     }
 
-    /** A message. {@code what} is read, grant, heartbeat, release, join, write, delete or list. */
+    /** A message. {@code what} is read, grant, heartbeat, release, join, write, delete, list or group. */
     record Message(Machine machine, Leg leg, String what) {}
 
     /** Gives the delay of each copy of a message that arrives. */
@@ -33,12 +33,13 @@ final class Network {
         this.ttl = ttl;
     }
 
-    void send(Message message, Runnable delivery) {
-        if (message.machine().isConnected()) {
-            for (double delay : fates.of(message)) {
-                time.after(delay, delivery);
-            }
+    /** Returns how many copies will arrive. */
+    int send(Message message, Runnable delivery) {
+        double[] delays = message.machine().isConnected() ? fates.of(message) : new double[0];
+        for (double delay : delays) {
+            time.after(delay, delivery);
         }
+        return delays.length;
     }
 
     /** A batch goes on without its client. It can stall or break off, but no statement runs twice. */

@@ -67,6 +67,7 @@ final class RecipeWorld {
         scenario.createsInSteps = false;
         scenario.addShortcuts();
         scenario.hasGracePeriod = true;
+        scenario.groupsRequests = seed % 2 == 0;
         scenario.clients = (int) chance.among(6, 10);
         scenario.work = scenario.ttl * chance.among(0.3, 0.7, 2);
         return new RecipeWorld(scenario, chance, code);
@@ -88,6 +89,7 @@ final class RecipeWorld {
         scenario.clockOffset = chance.among(0, 0, 7_200);
         scenario.clockDrift = chance.among(0, 0.08);
         scenario.hasRunningClocks = seed % 3 == 0;
+        scenario.groupsRequests = scenario.hasAges && seed % 2 == 0;
         return scenario;
     }
 

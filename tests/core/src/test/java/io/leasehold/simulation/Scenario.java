@@ -73,6 +73,9 @@ final class Scenario {
     /** Whether the store tells that number to the client. */
     boolean declaresConnections = true;
 
+    /** Whether concurrent requests of a process share their messages, see {@link Groups}. As PostgreSQL. */
+    boolean groupsRequests;
+
     /** Whether storms also break the connections of heartbeats. */
     boolean breaksConnections;
 
@@ -229,6 +232,11 @@ final class Scenario {
         connections = otherLeases > 20 || seed % 17 > 8 ? 0 : seed % 17 > 4 ? 16 : 8;
     }
 
+    /** As {@link #addNewKeys}, for half of the stores that are like PostgreSQL. */
+    void addGroups(long seed) {
+        groupsRequests = notifies == Notifies.EVERYBODY && !createsInSteps && seed % 2 == 0;
+    }
+
     /** Refuses the contended key, and half of the others. */
     boolean allowsSession(String key) {
         return !numbersWrites || (!key.equals(World.KEY) && key.hashCode() % 2 == 0);
@@ -248,7 +256,8 @@ final class Scenario {
             capabilities.add(Capability.PUSH_WATCH);
         }
         return ProviderTraits.of(Duration.ofMillis(500), capabilities.toArray(Capability[]::new))
-                .withPollInterval(VirtualTime.seconds(pollInterval));
+                .withPollInterval(VirtualTime.seconds(pollInterval))
+                .withCallsPerRequest(groupsRequests ? 16 : 1);
     }
 
     @Override

@@ -69,6 +69,7 @@ final class World {
         Scenario scenario = Scenario.of(chance);
         scenario.addNewKeys(seed);
         scenario.addThreads(seed);
+        scenario.addGroups(seed);
         scenario.hasGracePeriod = scenario.hasEpochs && seed % 29 > 2;
         scenario.breaksConnections = seed % 31 > 20;
         scenario.hasRunningClocks = seed % 23 >= 12;
@@ -98,6 +99,7 @@ final class World {
     World play() {
         return play(() -> {
             ManyLeases manyLeases = scenario.otherLeases > 0 ? new ManyLeases(this) : null;
+            Optional<FreeKeys> freeKeys = scenario.groupsRequests ? Optional.of(new FreeKeys(this)) : Optional.empty();
             startApplications();
             if (manyLeases != null) {
                 manyLeases.begin();
@@ -113,6 +115,7 @@ final class World {
             if (scenario.hasGracePeriod) {
                 lostGrants.play();
             }
+            freeKeys.ifPresent(FreeKeys::end);
             if (failures.isEmpty() && scenario.isRestored) {
                 backup.restore();
                 run(3 * scenario.expiry() + 5 * scenario.pause, 0);
