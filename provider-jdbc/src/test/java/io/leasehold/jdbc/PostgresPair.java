@@ -1,7 +1,6 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.tck.FaultProxy;
-import io.leasehold.tck.LeaseProviderFixture;
 import io.leasehold.tck.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +57,7 @@ final class PostgresPair implements AutoCloseable {
         primary.process().restart();
     }
 
-    LeaseProviderFixture newFixture(Runnable afterClose) {
+    ServerFixture newFixture(Runnable afterClose) {
         return new ServerFixture(primary) {
             private final FaultProxy other = proxyTo(otherPort);
 

@@ -20,22 +20,35 @@ import java.util.function.UnaryOperator;
 /** A database whose records the tests can damage. */
 abstract class SqlFixture implements LeaseProviderFixture {
 
+    private boolean groupsAll;
+
     /** Where the provider finds the database. */
     abstract String address();
 
     /** The driver's own URL. */
     abstract String url();
 
+    /** See {@link JdbcLeases#groupAll}. Other processes open the plain address. */
+    SqlFixture groupingAll() {
+        groupsAll = true;
+        return this;
+    }
+
     @Override
     public WriteLeaseProvider open(ProviderContext context) {
-        return WriteLeaseProviderFactory.open(ProviderSettings.parse(address()), context);
+        return groupsAll
+                ? leases().open(context)
+                : WriteLeaseProviderFactory.open(ProviderSettings.parse(address()), context);
     }
 
     @Override
     public Optional<RecordStore> store(ProviderContext context) {
-        return Optional.of(new JdbcProviderFactory()
-                .leases(ProviderSettings.parse(address()))
-                .connect(context));
+        return Optional.of(leases().connect(context));
+    }
+
+    private JdbcLeases leases() {
+        JdbcLeases leases = new JdbcProviderFactory().leases(ProviderSettings.parse(address()));
+        return groupsAll ? leases.groupAll() : leases;
     }
 
     @Override

@@ -125,6 +125,25 @@ class AdmissionTest {
     }
 
     @Test
+    void r10_13_sharedRequestsGiveMoreRoomToOtherKeysAndToAbandonedAttempts() throws Exception {
+        Admission shared = new Admission(OptionalInt.of(20), 16, new ManualClock(), Admission.Blocking.REAL);
+
+        assertThat(admitted(shared, Admission.Kind.OTHER, _ -> "hangs")).isEqualTo(6);
+        assertThat(admitted(shared, Admission.Kind.BACKGROUND_RELEASE, i -> "abandoned/" + i))
+                .isEqualTo(80);
+        assertThat(admitted(shared, Admission.Kind.OTHER, i -> "other/" + i)).isEqualTo(240 - 86);
+    }
+
+    private static int admitted(Admission admission, Admission.Kind kind, IntFunction<String> keys)
+            throws InterruptedException {
+        int count = 0;
+        while (admission.enter(keys.apply(count), kind, SHORT, SHORT) != null) {
+            count++;
+        }
+        return count;
+    }
+
+    @Test
     void r10_13_oneKeyNeverTakesBothOfTwoPlaces() throws Exception {
         Admission small = new Admission(OptionalInt.of(3), 1, new ManualClock(), Admission.Blocking.REAL);
 
