@@ -135,7 +135,7 @@ final class GroupStatements {
                 throw new RowLocked(key);
             };
         }
-        Optional<Supplier<Stored>> shown = reader.shownIn(key, row);
+        Optional<Supplier<Stored>> shown = reader.shownIn(key, row, change.tellsAbsence());
         return () ->
                 Optional.of(shown.map(Supplier::get).map(Written::refusedFor).orElse(Written.REFUSED));
     }

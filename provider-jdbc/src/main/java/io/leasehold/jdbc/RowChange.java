@@ -9,9 +9,16 @@ import java.util.function.LongFunction;
  *
  * @param values of the statement
  * @param staleness the values of {@link RowWriter#IS_STALE} for a first grant on PostgreSQL; else empty
+ * @param tellsAbsence whether a refusal may say that the key has no record, as that of an idle grant does
  * @param applied takes note that the server has written that generation. It runs before the connection goes back, which a pool may have to keep
  */
-record RowChange(Row row, WriteSql sql, List<Object> values, List<Object> staleness, LongFunction<Written> applied) {
+record RowChange(
+        Row row,
+        WriteSql sql,
+        List<Object> values,
+        List<Object> staleness,
+        boolean tellsAbsence,
+        LongFunction<Written> applied) {
 
     /** The server has written the row with this version. */
     Written appliedAs(String version) {

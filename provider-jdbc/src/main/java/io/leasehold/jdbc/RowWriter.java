@@ -176,7 +176,7 @@ final class RowWriter {
     }
 
     private RowChange change(Row row, WriteSql sql, List<Object> values, List<Object> staleness) {
-        return new RowChange(row, sql, values, staleness, _ -> appliedWithoutHurry(row));
+        return new RowChange(row, sql, values, staleness, false, _ -> appliedWithoutHurry(row));
     }
 
     /** A release that grants the key to a caller of its own client names no mailbox. That caller learns of it from the answer, and the others can wait. */
@@ -269,7 +269,7 @@ final class RowWriter {
             return new Written(version, version.map(written -> new Stored(record, written)));
         };
         Update sql = table.database() == Database.POSTGRESQL ? IDLE_GRANT_ON_POSTGRESQL : IDLE_GRANT_ON_MYSQL;
-        return new RowChange(row, sql, values, List.of(), granted);
+        return new RowChange(row, sql, values, List.of(), true, granted);
     }
 
     /** Sends an {@link #idleGrant}. */

@@ -167,7 +167,7 @@ class GroupMembersTest {
         assertApplied(applied, odd);
         assertThat(changed.get().version()).isEmpty();
         assertThat(changed.get().current().map(Stored::version)).contains(present);
-        assertThat(missing.get()).isEqualTo(Written.refusedFor(Stored.absent("missing")));
+        assertThat(missing.get()).isEqualTo(Written.REFUSED);
         assertThatThrownBy(damaged::get).hasCauseInstanceOf(InvalidLeaseRecordException.class);
         assertThat(tooLargeToShow.get()).isEqualTo(Written.REFUSED);
         assertThat(connections.takeStatements()).singleElement().matches(WatchedConnections::isOfGroup);
