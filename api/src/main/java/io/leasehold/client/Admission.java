@@ -255,6 +255,11 @@ final class Admission {
         }
     }
 
+    /** 0 if every call is admitted at once. */
+    int places() {
+        return places;
+    }
+
     synchronized int waiting() {
         return waiting;
     }

@@ -89,6 +89,8 @@ final class ProviderConnection implements AutoCloseable {
     @GuardedBy("this")
     private boolean outage;
 
+    private volatile long answeredAt;
+    private volatile Runnable whenBack = () -> {};
     private volatile String lastFailure = "";
     private volatile Admission admission;
 
@@ -113,6 +115,7 @@ final class ProviderConnection implements AutoCloseable {
     ProviderConnection(Settings settings, ClientThreads threads) {
         this.settings = settings;
         this.threads = threads;
+        this.answeredAt = settings.clock().nanoTime();
         this.admission = new Admission(OptionalInt.empty(), 1, settings.clock(), settings.blocking());
     }
 
@@ -138,6 +141,7 @@ final class ProviderConnection implements AutoCloseable {
                 opened.traits().callsPerRequest(),
                 settings.clock(),
                 settings.blocking());
+        threads.makeRoomFor(admission.places());
         isLockService = opened.isLockService();
         provider = opened;
         return true;
@@ -377,14 +381,12 @@ final class ProviderConnection implements AutoCloseable {
     private <R> R send(String operation, Request<R> request) throws InterruptedException {
         try {
             R result = Objects.requireNonNull(request.send(), "the provider answered null");
-            if (silentSince != null) {
-                answersAgain();
-            }
+            answered();
             return result;
         } catch (LeaseUnavailableException | LeaseOutcomeUnknownException e) {
             LinkageErrors.throwIfCauseOf(e);
             if (InGracePeriod.causeOf(e).isPresent()) {
-                answersAgain();
+                answered();
             } else {
                 noAnswer(e);
             }
@@ -394,6 +396,23 @@ final class ProviderConnection implements AutoCloseable {
         } catch (RuntimeException | Error e) {
             LinkageErrors.throwIfCauseOf(e);
             throw new LeaseOutcomeUnknownException(operation + " failed in a way that tells no outcome: " + e, e);
+        }
+    }
+
+    /** Runs the task, which must not block, at the first answer after a failure and a second without any answer. The failures of single keys do not count. */
+    void whenBack(Runnable task) {
+        whenBack = task;
+    }
+
+    private void answered() {
+        long now = settings.clock().nanoTime();
+        boolean wasAway = silentSince != null && now - answeredAt >= OUTAGE.toNanos();
+        answeredAt = now;
+        if (silentSince != null) {
+            answersAgain();
+        }
+        if (wasAway) {
+            whenBack.run();
         }
     }
 

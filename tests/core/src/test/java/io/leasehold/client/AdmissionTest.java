@@ -12,6 +12,7 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.recordstore.InMemoryRecordStore;
 import io.leasehold.recordstore.RecordStoreProvider;
+import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.testing.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A store that takes eight requests at once, so that calls have six places. */
 class AdmissionTest {
@@ -150,6 +153,36 @@ class AdmissionTest {
         assertThat(small.enter("a", Admission.Kind.OTHER, SHORT, SHORT)).isNotNull();
         assertThat(small.enter("a", Admission.Kind.OTHER, SHORT, SHORT)).isNull();
         assertThat(small.enter("b", Admission.Kind.OTHER, SHORT, SHORT)).isNotNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 32", "4, 60", "16, 128"})
+    void asynchronousCallsGetThreadsForThePlacesOfTheStore(int callsPerRequest, int expected) {
+        ManualClock clock = new ManualClock();
+        CompletableFuture<Long> term = new CompletableFuture<>();
+        Thread test = Thread.currentThread();
+        StoreFeatures features = StoreFeatures.builder()
+                .maxConcurrentRequests(20)
+                .callsPerRequest(callsPerRequest)
+                .build();
+        try (LeaseClient client = LeaseClient.builder()
+                .clock(clock)
+                .provider(context -> RecordStoreProvider.over(
+                                new InMemoryRecordStore(new InMemoryRecordStore.Table(), clock), context)
+                        .features(features)
+                        .build())
+                .open()) {
+            for (int i = 0; i < 200; i++) {
+                var unused = client.acquireAsync(
+                        LeaseSpec.of("order/" + i)
+                                .term(() -> Thread.currentThread().equals(test) ? 1 : term.join()),
+                        LONG);
+            }
+            int queued = client.queuedCalls();
+            term.complete(1L);
+
+            assertThat(queued).isEqualTo(200 - expected);
+        }
     }
 
     @Test

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
+import io.leasehold.LeaseEvent;
 import io.leasehold.LeaseSpec;
+import io.leasehold.Watch;
 import io.leasehold.simulation.Network.Leg;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,6 +62,53 @@ class LongStallTest {
             assertThat(world.server.record(World.KEY).beat()).isPositive();
             world.time.pass(RECOVERY);
             assertThat(isTaken(World.KEY)).isFalse();
+        });
+    }
+
+    /** The attempts fail after 5 s and their releases after 10 s, which then would pause until 15 s have passed. */
+    @Test
+    void r10_6_releasesEndTheirPauseWhenTheStoreIsBack() {
+        play(true, () -> {
+            LeaseClient client = world.node("asks").client;
+            List<String> keys =
+                    IntStream.range(0, 20).mapToObj(i -> "order/" + i).toList();
+            for (String key : keys) {
+                client.tryAcquire(key).orElseThrow().release();
+            }
+            stallFor(11);
+            keys.forEach(
+                    key -> client.acquireAsync(LeaseSpec.of(key), Duration.ZERO).exceptionally(_ -> null));
+            world.time.pass(11.001);
+            assertThat(keys).allMatch(this::isTaken);
+
+            assertThat(client.inspect("other")).isEmpty();
+            world.time.pass(0.25);
+            assertThat(keys).noneMatch(this::isTaken);
+        });
+    }
+
+    @Test
+    void r10_13_theAnswersForOtherKeysEndNoPause() {
+        play(true, () -> {
+            LeaseClient client = world.node("asks").client;
+            List<Double> failedAt = new ArrayList<>();
+            List<Double> sentAt = new ArrayList<>();
+            Watch unusedWatch = client.listen(event -> {
+                if (event instanceof LeaseEvent.ReleaseAnswered answer) {
+                    failedAt.add(world.time.now());
+                    sentAt.add(world.time.now() - VirtualTime.seconds(answer.took()));
+                }
+            });
+            Lease lease = client.tryAcquire(LeaseSpec.of(World.KEY).ttl(Duration.ofHours(1)))
+                    .orElseThrow();
+            world.network.steer(
+                    message -> message.what().equals("release") ? new double[0] : world.network.calm(message));
+            CompletableFuture<Void> unused = lease.releaseAsync();
+            while (world.time.now() < 40) {
+                assertThat(client.inspect("other")).isEmpty();
+                world.time.pass(0.1);
+            }
+            assertThat(sentAt.get(2) - failedAt.get(1)).as("the second pause").isGreaterThan(4);
         });
     }
 
