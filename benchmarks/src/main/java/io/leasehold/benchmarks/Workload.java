@@ -4,7 +4,7 @@ package io.leasehold.benchmarks;
 enum Workload {
     SAME_KEY("the same key"),
     NEW_KEY("a new key"),
-    OTHER_CLIENTS_KEY("another client's key"),
+    OTHER_CLIENTS_KEY("two clients in turn"),
     UNSEEN_KEY("an unseen key"),
     NEW_KEY_32_THREADS("a new key, 32 threads"),
     REFUSED("a refused tryAcquire"),
