@@ -41,6 +41,9 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
  */
 final class BareDrivers {
 
+    /** As many connections as Leasehold uses. */
+    static final int SQL_POOL = 16;
+
     /** Leasehold's records are about as long. */
     private static final String RECORD = "r".repeat(400);
 
@@ -183,6 +186,7 @@ final class BareDrivers {
         return Contender.limit("bare UPDATE, HikariCP", HikariDataSource.class, uri, ttl -> {
             HikariDataSource pool = sqlPool(
                     uri,
+                    SQL_POOL,
                     "bare (name varchar(200) primary key, version bigint not null, record varchar(8192) not null)");
             return writingTwice((key, count) -> writeRow(pool, key, count), pool);
         });
@@ -209,18 +213,23 @@ final class BareDrivers {
 
     /** Opens a pool with as many connections as Leasehold uses. */
     static HikariDataSource sqlPool(String uri) {
+        return sqlPool(uri, SQL_POOL);
+    }
+
+    /** A larger pool than the usual one fills itself in the background, because HikariCP needs seconds for that. */
+    private static HikariDataSource sqlPool(String uri, int size) {
         // By default, each round would begin with a ping, because the pool is idle during the rounds of the others.
         System.setProperty("com.zaxxer.hikari.aliveBypassWindowMs", "60000");
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(uri);
-        config.setMaximumPoolSize(16);
-        config.setMinimumIdle(1);
+        config.setMaximumPoolSize(size);
+        config.setMinimumIdle(size > SQL_POOL ? size : 1);
         return new HikariDataSource(config);
     }
 
     /** Also creates a table, unless it exists. */
-    static HikariDataSource sqlPool(String uri, String table) throws SQLException {
-        HikariDataSource pool = sqlPool(uri);
+    static HikariDataSource sqlPool(String uri, int size, String table) throws SQLException {
+        HikariDataSource pool = sqlPool(uri, size);
         try (Connection connection = pool.getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute("create table if not exists " + table);

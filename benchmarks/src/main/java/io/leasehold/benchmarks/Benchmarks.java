@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.ManyCallers.Load;
 import io.leasehold.benchmarks.Sampler.Sample;
 import io.leasehold.benchmarks.Suites.Suite;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +49,9 @@ final class Benchmarks implements Callable<Integer> {
     /** Between two suites, so that the disk has written what the former one left, and the load has fallen. */
     private static final int SECONDS_OF_REST = 60;
 
+    /** The same in a run of only the many callers, whose servers write for a minute or two. */
+    private static final int SECONDS_OF_SHORT_REST = 5;
+
     private static final String IN_THIS_JVM = "--in-this-jvm";
 
     private static final List<String> BEHIND_PROXY =
@@ -76,6 +81,11 @@ final class Benchmarks implements Callable<Integer> {
             description =
                     "In the suites of locks, measure only the plain locks for which nobody waits. The other figures stay.")
     private boolean freeKeysOnly;
+
+    @Option(
+            names = "--many-callers",
+            description = "Measure only many callers on different free keys, over a network. The other figures stay.")
+    private boolean manyCallersOnly;
 
     @Option(names = "--report", description = "Measure nothing. Write the pages again from the stored figures.")
     private boolean reportOnly;
@@ -107,7 +117,14 @@ final class Benchmarks implements Callable<Integer> {
         Path written = quick ? Path.of("benchmarks", "target", "quick-docs") : docs;
         Path results = resultsOf(written);
         if (!inThisJvm.isEmpty()) {
-            return runHere(named(inThisJvm), written, results) ? 0 : 1;
+            return runHere(
+                            chosenSuites().stream()
+                                    .filter(suite -> inThisJvm.contains(suite.name()))
+                                    .toList(),
+                            written,
+                            results)
+                    ? 0
+                    : 1;
         }
         List<String> failed = reportOnly ? List.of() : runAll(chosenSuites(), results);
         Report report = Report.of(written, results);
@@ -116,6 +133,7 @@ final class Benchmarks implements Callable<Integer> {
             Files.writeString(README, Headline.in(README, Report.runs(results)));
         }
         System.out.println(Report.comparison(Report.runs(results)));
+        System.out.println(ManyCallersComparison.table(Report.runs(results)));
         report.pages().keySet().forEach(page -> System.out.println("written: " + page));
         failed.forEach(suite -> System.out.println("failed, wholly or in part: " + suite));
         return failed.isEmpty() ? 0 : 1;
@@ -127,25 +145,36 @@ final class Benchmarks implements Callable<Integer> {
         return isOfProject ? Path.of("benchmarks", "results") : docs.resolve("performance");
     }
 
-    private List<Suite> chosenSuites() {
-        if (providers.isEmpty()) {
-            return isLong ? Suites.ALL : Suites.PLAIN;
+    List<Suite> chosenSuites() {
+        if (freeKeysOnly && manyCallersOnly) {
+            throw new ParameterException(spec.commandLine(), "--free-keys does not go with --many-callers");
         }
-        return named(providers);
+        if (providers.isEmpty()) {
+            return (isLong ? Suites.ALL : Suites.PLAIN)
+                    .stream().filter(this::isMeasured).toList();
+        }
+        return providers.stream()
+                .flatMap(name -> partsOf(name).stream())
+                .distinct()
+                .toList();
     }
 
-    private List<Suite> named(List<String> chosen) {
-        List<String> names = Suites.ALL.stream().map(Suite::name).toList();
-        for (String provider : chosen) {
-            if (!names.contains(provider)) {
-                throw new ParameterException(
-                        spec.commandLine(), "no suite '" + provider + "'; there are " + String.join(", ", names));
-            }
+    private boolean isMeasured(Suite suite) {
+        return suite.isOfManyCallers() ? !freeKeysOnly : !manyCallersOnly;
+    }
+
+    private List<Suite> partsOf(String name) {
+        List<Suite> measured = Suites.ALL.stream().filter(this::isMeasured).toList();
+        List<Suite> parts =
+                measured.stream().filter(suite -> suite.isPartOf(name)).toList();
+        if (parts.isEmpty()) {
+            String names = measured.stream()
+                    .map(suite -> suite.name().replace(Suites.MANY_CALLERS, ""))
+                    .distinct()
+                    .collect(Collectors.joining(", "));
+            throw new ParameterException(spec.commandLine(), "no suite '" + name + "'; there are " + names);
         }
-        return chosen.stream()
-                .distinct()
-                .map(name -> Suites.ALL.get(names.indexOf(name)))
-                .toList();
+        return parts;
     }
 
     /** Gives each store a JVM that has compiled nothing for other stores. Returns the suites of each JVM that failed; the others run all the same. */
@@ -179,11 +208,11 @@ final class Benchmarks implements Callable<Integer> {
     }
 
     private int secondsOfRest() {
-        return quick ? 0 : SECONDS_OF_REST;
+        return quick ? 0 : manyCallersOnly ? SECONDS_OF_SHORT_REST : SECONDS_OF_REST;
     }
 
     private boolean replacesAll() {
-        return providers.isEmpty() && !freeKeysOnly;
+        return providers.isEmpty() && !freeKeysOnly && !manyCallersOnly;
     }
 
     /** Runs the suites of one store, which share their warm-up. Writes the results and the page after each one, and returns whether none failed. */
@@ -398,14 +427,58 @@ final class Benchmarks implements Callable<Integer> {
                             description = "Zipf's exponent of its keys; 0 for none (${DEFAULT-VALUE}).")
                     double skew)
             throws Exception {
-        if (!BEHIND_PROXY.contains(name)) {
-            throw new ParameterException(
-                    spec.commandLine(), "no server '" + name + "'; there are " + String.join(", ", BEHIND_PROXY));
-        }
+        requireBehindProxy(name);
         SuiteRun run = new SuiteRun(name, quick, false, Duration.ofHours(1));
         Suites.busyKeys(run, name, new BusyKeys(roundTrip, hold, skew));
         spec.commandLine().getOut().println(Report.table(run.result()) + Report.warmUps(run.result()));
         return run.hasFailed() ? 1 : 0;
+    }
+
+    @Command(
+            name = "apis",
+            description =
+                    "Starts a server, and puts many callers on free keys through acquire, acquireAsync, @Leased, LeaseSet and permits."
+                            + " Prints what a key costs beside acquire. The page stays as it is.",
+            mixinStandardHelpOptions = true)
+    int apis(
+            @Parameters(paramLabel = "NAME", description = "As for busy-keys.") String name,
+            @Option(
+                            names = "--round-trip",
+                            defaultValue = "PT0.01S",
+                            description = "What the proxy adds (${DEFAULT-VALUE}).")
+                    Duration roundTrip,
+            @Option(names = "--threads", defaultValue = "337", description = "How many callers (${DEFAULT-VALUE}).")
+                    int threads,
+            @Option(
+                            names = "--calls",
+                            defaultValue = "1013",
+                            description = "Calls in a round, each with keys of its own (${DEFAULT-VALUE}).")
+                    int calls,
+            @Option(names = "--rounds", defaultValue = "3", description = "Rounds that count (${DEFAULT-VALUE}).")
+                    int rounds)
+            throws Exception {
+        requireBehindProxy(name);
+        if (roundTrip.isNegative() || threads < 1 || calls < threads || rounds < 1) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "the minimum of --round-trip is 0, that of --threads and --rounds is 1, and that of --calls is the number of threads");
+        }
+        Load load = new Load(roundTrip, ManyCallers.cellsOf(threads), rounds, OptionalInt.of(calls));
+        SuiteRun run = new SuiteRun(name, quick, false, Duration.ofHours(1));
+        try (Server server = Suites.start(run, name)) {
+            ApiBenchmarks.measure(run, server, load);
+        }
+        spec.commandLine()
+                .getOut()
+                .println(ApiBenchmarks.table(run.result(), load.cells()) + Report.warmUps(run.result()));
+        return run.hasFailed() ? 1 : 0;
+    }
+
+    private void requireBehindProxy(String name) {
+        if (!BEHIND_PROXY.contains(name)) {
+            throw new ParameterException(
+                    spec.commandLine(), "no server '" + name + "'; there are " + String.join(", ", BEHIND_PROXY));
+        }
     }
 
     private static long numberFrom(String command) throws IOException, InterruptedException {

@@ -7,6 +7,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /** Threads that each run a task once. */
@@ -24,7 +25,11 @@ final class Callers implements AutoCloseable {
 
     /** Starts the threads. */
     Callers(int count, Task task) {
-        this.threads = Executors.newFixedThreadPool(count);
+        this(Executors.newFixedThreadPool(count), count, task);
+    }
+
+    private Callers(ExecutorService threads, int count, Task task) {
+        this.threads = threads;
         this.tasks = IntStream.range(0, count)
                 .mapToObj(thread -> threads.submit(() -> {
                     task.run(thread);
@@ -32,6 +37,18 @@ final class Callers implements AutoCloseable {
                 }))
                 .toList();
         threads.shutdown();
+    }
+
+    /** Runs so many steps on so many virtual threads, and waits for all. Each step gets its number. */
+    static void share(int threads, int steps, Task step) throws InterruptedException, ExecutionException {
+        AtomicInteger next = new AtomicInteger();
+        try (Callers callers = new Callers(Executors.newVirtualThreadPerTaskExecutor(), threads, _ -> {
+            for (int number = next.getAndIncrement(); number < steps; number = next.getAndIncrement()) {
+                step.run(number);
+            }
+        })) {
+            callers.await(Duration.ofDays(1)); // the suite ends a workload that hangs
+        }
     }
 
     /** Waits until all tasks have ended, or the time is over. Throws if a task has failed by then. */

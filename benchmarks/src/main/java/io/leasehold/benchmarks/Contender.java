@@ -36,14 +36,23 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
         LockClient open(Duration ttl) throws Exception;
     }
 
+    /** How a program locks a key with Leasehold. Closing the result closes the lease client. */
+    interface Usage {
+        LockClient of(LeaseClient leases, Function<String, LeaseSpec> specs);
+    }
+
     /** Leasehold, on any server. */
     static Contender leasehold(String uri) {
+        return leasehold(uri, Contender::lockClient);
+    }
+
+    static Contender leasehold(String uri, Usage usage) {
         return new Contender(
                 "leasehold",
                 Role.OURS,
                 uri,
                 true,
-                ttl -> withShortLived(LeaseClient.open(uri), () -> provider(uri), ttl, () -> {}));
+                ttl -> withShortLived(LeaseClient.open(uri), () -> provider(uri), usage, ttl, () -> {}));
     }
 
     /** Leasehold in its fastest documented set-up. On SQL each set-up has its own table, so that it is not notified of the others' writes. */
@@ -56,7 +65,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
                                 .uri(uri)
                                 .localTurns(LOCAL_TURNS)
                                 .open();
-                        return withShortLived(client, () -> provider(uri), ttl, () -> {});
+                        return withShortLived(client, () -> provider(uri), Contender::lockClient, ttl, () -> {});
                     });
         });
     }
@@ -67,7 +76,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
             HikariDataSource pool = BareDrivers.sqlPool(uri);
             JdbcLeases store = JdbcLeases.using(pool).table("leasehold_on_pool");
             LeaseClient client = LeaseClient.builder().provider(store).open();
-            return withShortLived(client, () -> store.open(ProviderContext.system()), ttl, pool);
+            return withShortLived(client, () -> store.open(ProviderContext.system()), Contender::lockClient, ttl, pool);
         });
     }
 
@@ -77,7 +86,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
     }
 
     /** Gives a set-up that setting, if there is one, and adds it to the name. */
-    private static Contender withDriverSetting(String uri, Function<String, Contender> setUp) {
+    static Contender withDriverSetting(String uri, Function<String, Contender> setUp) {
         if (!hasDriverSetting(uri)) {
             return setUp.apply(uri);
         }
@@ -94,9 +103,9 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
     }
 
     private static LockClient withShortLived(
-            LeaseClient leases, Supplier<WriteLeaseProvider> store, Duration ttl, Closeable pool) {
-        LockClient client = lockClient(leases, ttl);
-        ShortLivedClients shortLived = new ShortLivedClients(store, ttl);
+            LeaseClient leases, Supplier<WriteLeaseProvider> store, Usage usage, Duration ttl, Closeable pool) {
+        LockClient client = usage.of(leases, key -> LeaseSpec.of(key).ttl(ttl));
+        ShortLivedClients shortLived = new ShortLivedClients(store, usage, ttl);
         return new LockClient(
                 client.library(), client.attempt(), Optional.of(shortLived::open), Optional.empty(), () -> {
                     client.close();
@@ -108,11 +117,13 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
     /** Clients that share one provider. Each deletes the records of its keys when it closes, and the provider keeps its connections. */
     private static final class ShortLivedClients {
         private final Supplier<WriteLeaseProvider> store;
+        private final Usage usage;
         private final Duration ttl;
         private @Nullable WriteLeaseProvider provider;
 
-        ShortLivedClients(Supplier<WriteLeaseProvider> store, Duration ttl) {
+        ShortLivedClients(Supplier<WriteLeaseProvider> store, Usage usage, Duration ttl) {
             this.store = store;
+            this.usage = usage;
             this.ttl = ttl;
         }
 
@@ -121,8 +132,7 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
                 provider = store.get();
             }
             LeaseClient client = LeaseClient.builder().provider(provider).open();
-            return new LockClient(
-                    key -> client.acquire(LeaseSpec.of(key).ttl(ttl).shortLived())::release, client::close);
+            return usage.of(client, key -> LeaseSpec.of(key).ttl(ttl).shortLived());
         }
 
         void close() {
@@ -147,12 +157,16 @@ record Contender(String name, Role role, String uri, boolean waits, Opener opene
     }
 
     static LockClient lockClient(LeaseClient client, Duration ttl) {
+        return lockClient(client, key -> LeaseSpec.of(key).ttl(ttl));
+    }
+
+    private static LockClient lockClient(LeaseClient client, Function<String, LeaseSpec> specs) {
         return new LockClient(
                 key -> {
-                    Lease lease = client.acquire(LeaseSpec.of(key).ttl(ttl));
+                    Lease lease = client.acquire(specs.apply(key));
                     return Held.of(lease::release, lease::isHeld);
                 },
-                key -> client.tryAcquire(LeaseSpec.of(key).ttl(ttl)).isPresent(),
+                key -> client.tryAcquire(specs.apply(key)).isPresent(),
                 client::close);
     }
 

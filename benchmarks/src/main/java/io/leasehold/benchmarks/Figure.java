@@ -41,6 +41,17 @@ record Figure(String provider, String work, String subject, Role role, String un
         return MORE_IS_BETTER.contains(unit) ? 1 / median() : median();
     }
 
+    /** The same figure with each sample multiplied. */
+    Figure times(double factor) {
+        return new Figure(
+                provider,
+                work,
+                subject,
+                role,
+                unit,
+                samples.stream().map(sample -> sample * factor).toList());
+    }
+
     double least() {
         return samples.stream().mapToDouble(Double::doubleValue).min().orElseThrow();
     }

@@ -1,11 +1,14 @@
 package io.leasehold.benchmarks;
 
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -39,6 +42,11 @@ final class Headline {
     private static final Task WAITERS = new Task(
             "200 threads wait for one key, over a network, in locks a second", Suites.DELAYED, Workload.WAITERS);
 
+    private static final String MANY_CALLERS = String.format(
+            Locale.ROOT,
+            "%,d threads lock different keys, over a network, in locks a second / connections",
+            ManyCallers.HEADLINE.threads());
+
     private Headline() {}
 
     /** The text of the README, with the table between its two marks replaced. */
@@ -62,6 +70,9 @@ final class Headline {
         for (Task task : List.of(ON_ONE_MACHINE, OVER_NETWORK, hasBusyKey ? BUSY_KEY : WAITERS)) {
             rows.add(row(task.text(), store -> cell(runs, store, task)));
         }
+        if (STORES.stream().anyMatch(store -> manyCallers(runs, store).isPresent())) {
+            rows.add(row(MANY_CALLERS, store -> manyCallers(runs, store).orElse("-")));
+        }
         return Report.markdown(rows);
     }
 
@@ -71,11 +82,29 @@ final class Headline {
 
     private static String cell(List<Run> runs, Store store, Task task) {
         String work = task.workload().title;
-        return runs.stream()
-                .filter(run -> run.provider().equals(store.suite() + task.endOfSuite()))
-                .findFirst()
+        return runOf(runs, store.suite() + task.endOfSuite())
                 .flatMap(run -> run.ours(work).map(ours -> number(ours) + ofRival(run, task.workload())))
                 .orElse("-");
+    }
+
+    private static Optional<Run> runOf(List<Run> runs, String suite) {
+        return runs.stream().filter(run -> run.provider().equals(suite)).findFirst();
+    }
+
+    private static Optional<String> manyCallers(List<Run> runs, Store store) {
+        String work = ManyCallers.HEADLINE.title();
+        return runOf(runs, store.suite() + Suites.DELAYED + Suites.MANY_CALLERS)
+                .flatMap(run -> run.ours(work)
+                        .flatMap(ours -> Report.fastestRival(run, work)
+                                .map(rival -> withConnections(run, ours) + " (" + withConnections(run, rival) + ")")));
+    }
+
+    /** Rounds the rate to two digits. */
+    private static String withConnections(Run run, Figure rate) {
+        double rounded =
+                BigDecimal.valueOf(rate.median()).round(new MathContext(2)).doubleValue();
+        return Report.number(rounded) + " / "
+                + ManyCallersComparison.connections(run, rate).orElse("-");
     }
 
     private static String ofRival(Run run, Workload workload) {

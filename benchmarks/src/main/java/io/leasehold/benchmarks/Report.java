@@ -40,8 +40,8 @@ record Report(Map<Path, String> pages) {
     static final String END = "<!-- End of the comparison. -->";
 
     /** These describe one run, or the text of the page says them. */
-    private static final Set<String> ONLY_IN_FILES =
-            Set.of(Run.TTL, "command", "date", "load average before", "still getting faster after the warm-up");
+    private static final Set<String> ONLY_IN_FILES = Set.of(
+            Run.TTL, "command", "commit", "date", "load average before", "still getting faster after the warm-up");
 
     private static final String NO_RUN = "No run is stored. `./benchmark` makes one.\n";
     private static final List<String> COMPARED =
@@ -58,12 +58,17 @@ record Report(Map<Path, String> pages) {
 
     private static String overview(Path page, List<Run> runs) throws IOException {
         StringBuilder text = new StringBuilder(introduction(page, "# Performance\n\n" + BEGIN + END + "\n"));
-        int begin = text.indexOf(BEGIN);
-        int end = text.indexOf(END);
-        if (begin >= 0 && end > begin) {
-            text.replace(begin + BEGIN.length(), end, "\n\n" + comparison(runs) + "\n");
-        }
+        replaceBetween(text, BEGIN, END, comparison(runs));
+        replaceBetween(text, ManyCallersComparison.BEGIN, ManyCallersComparison.END, ManyCallersComparison.table(runs));
         return text.toString();
+    }
+
+    private static void replaceBetween(StringBuilder text, String beginMark, String endMark, String table) {
+        int begin = text.indexOf(beginMark);
+        int end = text.indexOf(endMark);
+        if (begin >= 0 && end > begin) {
+            text.replace(begin + beginMark.length(), end, "\n\n" + table + "\n");
+        }
     }
 
     private static String allFigures(Path page, List<Run> runs) throws IOException {
@@ -118,7 +123,7 @@ record Report(Map<Path, String> pages) {
         for (Run run : runs.stream().filter(Report::isCompared).toList()) {
             String libraries = COMPARED.stream()
                     .flatMap(work -> fastestRival(run, work).stream())
-                    .map(rival -> rival.subject().replaceFirst(" \\d.*", ""))
+                    .map(rival -> libraryOf(rival.subject()))
                     .distinct()
                     .collect(joining(", "));
             List<String> row =
@@ -136,14 +141,20 @@ record Report(Map<Path, String> pages) {
         return runs.isEmpty() ? NO_RUN : markdown(rows);
     }
 
+    /** The name of another library, without its version and set-up. */
+    static String libraryOf(String subject) {
+        return subject.replaceFirst(" \\d.*", "");
+    }
+
+    /** The short name of a further set-up of Leasehold. */
+    static String setUpOf(String variant) {
+        return variant.replaceFirst("^leasehold ", "").replaceFirst(":.*", "");
+    }
+
     private static List<String> rowOfVariant(Run run, String variant) {
-        String setUp = variant.replaceFirst("^leasehold ", "").replaceFirst(":.*", "");
-        List<String> row = new ArrayList<>(List.of(run.provider() + ", " + setUp, "the same"));
+        List<String> row = new ArrayList<>(List.of(run.provider() + ", " + setUpOf(variant), "the same"));
         for (String work : COMPARED) {
-            row.add(run.figures().stream()
-                    .filter(figure ->
-                            figure.subject().equals(variant) && figure.work().equals(work))
-                    .findFirst()
+            row.add(run.figure(work, variant)
                     .flatMap(ours -> fastestRival(run, work).flatMap(ours::relativeTo))
                     .map(Report::ratio)
                     .orElse("-"));
@@ -248,12 +259,12 @@ record Report(Map<Path, String> pages) {
         return markdown(rows);
     }
 
-    private static boolean isOurs(Figure figure) {
+    static boolean isOurs(Figure figure) {
         return figure.role() == OURS || figure.role() == VARIANT;
     }
 
     private static String cell(Figure figure, Optional<Figure> ours) {
-        String ratio = isOurs(figure)
+        String ratio = isOurs(figure) || figure.work().equals(ManyCallers.CONNECTIONS)
                 ? ""
                 : ours.flatMap(one -> one.relativeTo(figure))
                         .map(found -> " (" + ratio(found) + ")")
@@ -261,7 +272,7 @@ record Report(Map<Path, String> pages) {
         return number(figure.median()) + ratio;
     }
 
-    private static String ratio(Figure ratio) {
+    static String ratio(Figure ratio) {
         return markIfUnclear(ratio) + number(ratio.median()) + " x";
     }
 

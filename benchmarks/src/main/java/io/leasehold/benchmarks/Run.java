@@ -3,6 +3,7 @@ package io.leasehold.benchmarks;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.leasehold.benchmarks.Figure.Role;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -44,7 +45,7 @@ record Run(String provider, Map<String, String> setting, List<Figure> figures) {
                 Files.createDirectories(directory).resolve(provider + ".json").toFile(), this);
     }
 
-    /** Adds the figures of those workloads that only an earlier run has, and notes that run's date and processors. */
+    /** Adds the figures of those workloads that only an earlier run has, and notes that run's date and processors, and its JVM if that was another one. */
     Run completedBy(Run earlier) {
         Set<String> measured = figures.stream().map(Figure::work).collect(Collectors.toSet());
         List<Figure> kept = earlier.figures.stream()
@@ -55,6 +56,10 @@ record Run(String provider, Map<String, String> setting, List<Figure> figures) {
         }
         Map<String, String> noted = new TreeMap<>(setting);
         String origin = earlier.setting.get("date") + " on " + earlier.setting.get("processors");
+        String java = earlier.setting.get("java");
+        if (java != null && !java.equals(setting.get("java"))) {
+            origin += " with " + java;
+        }
         String method = setting.containsKey(TTL) && earlier.lacksCountedWarmUp() ? ", " + UNCOUNTED : "";
         noted.put(EARLIER, earlier.setting.getOrDefault(EARLIER, origin) + method);
         earlier.setting.forEach((name, value) -> {
@@ -79,11 +84,41 @@ record Run(String provider, Map<String, String> setting, List<Figure> figures) {
     static Map<String, String> machine() {
         double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
         return Map.of(
-                "date", Instant.now().truncatedTo(ChronoUnit.MINUTES).toString(),
-                "java", System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version"),
-                "system", System.getProperty("os.name") + " " + System.getProperty("os.arch"),
-                "processors", Runtime.getRuntime().availableProcessors() + " x " + processor(),
-                "load average before", String.format(Locale.ROOT, "%.2f", load));
+                "date",
+                Instant.now().truncatedTo(ChronoUnit.MINUTES).toString(),
+                "commit",
+                commit(),
+                "java",
+                System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version"),
+                "system",
+                System.getProperty("os.name") + " " + System.getProperty("os.arch"),
+                "processors",
+                Runtime.getRuntime().availableProcessors() + " x " + processor(),
+                "load average before",
+                String.format(Locale.ROOT, "%.2f", load));
+    }
+
+    /** Names the commit of the checkout, and says if the measured code differs from it. */
+    private static String commit() {
+        try {
+            String commit = git("rev-parse", "--short", "HEAD");
+            boolean isChanged = !git("status", "--porcelain", "--", "*/src/main/*", "*pom.xml")
+                    .isEmpty();
+            return commit.matches("\\p{XDigit}+") ? commit + (isChanged ? " with changes" : "") : "unknown";
+        } catch (IOException e) {
+            return "unknown";
+        }
+    }
+
+    private static String git(String... arguments) throws IOException {
+        List<String> command =
+                Stream.concat(Stream.of("git"), Stream.of(arguments)).toList();
+        Process git = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        try (BufferedReader output = git.inputReader()) {
+            return output.readAllAsString().strip();
+        }
     }
 
     private static String processor() {
@@ -96,6 +131,12 @@ record Run(String provider, Map<String, String> setting, List<Figure> figures) {
         } catch (IOException e) {
             return "unknown model";
         }
+    }
+
+    Optional<Figure> figure(String work, String subject) {
+        return figures.stream()
+                .filter(figure -> figure.work().equals(work) && figure.subject().equals(subject))
+                .findFirst();
     }
 
     Optional<Figure> ours(String work) {

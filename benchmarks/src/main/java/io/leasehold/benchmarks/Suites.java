@@ -4,11 +4,14 @@ import static java.util.Map.entry;
 import static java.util.Objects.requireNonNull;
 
 import io.leasehold.Durations;
+import io.leasehold.benchmarks.ManyCallers.Load;
 import io.leasehold.benchmarks.Sampler.WarmUp;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,6 +21,9 @@ final class Suites {
 
     /** Ends the names of the suites that have a network. */
     static final String DELAYED = "-10ms";
+
+    /** Ends the name of the part of such a suite that measures {@link ManyCallers}. The part has results and a setting of its own, so it can run alone. */
+    static final String MANY_CALLERS = "-many-callers";
 
     private static final int MANY_KEYS = 10_000;
     /** For DynamoDB Local, and for a database that forces each heartbeat to the disk. More keys are too many for them. */
@@ -44,17 +50,24 @@ final class Suites {
     static final List<Suite> PLAIN = List.of(
             server("redis", 275, MANY_KEYS),
             delayed("redis", 480),
+            manyCallers("redis", 10, 80),
             server("postgresql", 325, FEWER_KEYS),
             delayed("postgresql", 700),
+            manyCallers("postgresql", 10, 180),
+            manyCallers("postgresql", 1, 90),
             server("mariadb", 370, FEWER_KEYS),
             delayed("mariadb", 820),
+            manyCallers("mariadb", 10, 170),
             server("etcd", 225, MANY_KEYS),
             delayed("etcd", 440),
+            manyCallers("etcd", 10, 80),
             server("zookeeper", 285, MANY_KEYS),
             delayed("zookeeper", 400),
+            manyCallers("zookeeper", 10, 80),
             server("dynamodb", 225, FEWER_KEYS),
             server("mongodb", 150, FEWER_KEYS),
             delayed("mongodb", 150),
+            manyCallers("mongodb", 10, 90),
             new Suite("raft-etcd", 340, Suites::raftBesideEtcd),
             new Suite("s3", 85, run -> locks(run, "s3")),
             new Suite("manifest", 30, Suites::manifest),
@@ -84,7 +97,17 @@ final class Suites {
      * @param name as in {@code --provider NAME} and {@code benchmarks/results/NAME.json}
      * @param seconds how long it takes on an idle machine with two processors, without {@code --long}, and after the first suite of its store
      */
-    record Suite(String name, int seconds, Body body) {}
+    record Suite(String name, int seconds, Body body) {
+
+        boolean isOfManyCallers() {
+            return name.endsWith(MANY_CALLERS);
+        }
+
+        /** Whether {@code --provider} with this name runs it. */
+        boolean isPartOf(String suite) {
+            return name.equals(suite) || name.equals(suite + MANY_CALLERS);
+        }
+    }
 
     /** Starts the servers, measures, and ends the servers. */
     interface Body {
@@ -98,7 +121,7 @@ final class Suites {
 
     /** The name that all suites share whose clients run the same code. */
     static String storeOf(String suite) {
-        return suite.replaceFirst("(" + DELAYED + "|-3|-fsync)$", "");
+        return suite.replaceFirst("(-\\d+ms|-3|-fsync)(" + MANY_CALLERS + ")?$", "");
     }
 
     /** Groups the names of suites by their store, in the order of each store's first suite. */
@@ -115,7 +138,7 @@ final class Suites {
         }
     }
 
-    private static Server start(SuiteRun run, String name) throws Exception {
+    static Server start(SuiteRun run, String name) throws Exception {
         Server server = requireNonNull(SERVERS.get(name)).call();
         run.describe(server.setting());
         return server;
@@ -144,6 +167,16 @@ final class Suites {
 
     private static Suite delayed(String name, int seconds) {
         return new Suite(name + DELAYED, seconds, run -> busyKeys(run, name, BusyKeys.USUAL));
+    }
+
+    private static Suite manyCallers(String store, int roundTripMillis, int seconds) {
+        Load load = new Load(
+                Duration.ofMillis(roundTripMillis), ManyCallers.CELLS, ManyCallers.ROUNDS, OptionalInt.empty());
+        return new Suite(store + "-" + roundTripMillis + "ms" + MANY_CALLERS, seconds, run -> {
+            try (Server server = start(run, store)) {
+                ManyCallers.measure(run, server, PooledLibrary.on(server.uri()), load);
+            }
+        });
     }
 
     static void busyKeys(SuiteRun run, String name, BusyKeys workloads) throws Exception {

@@ -6,7 +6,7 @@
  *   <li>{@link io.leasehold.benchmarks.Server} starts the servers.
  *   <li>{@link io.leasehold.benchmarks.Rivals}, {@link io.leasehold.benchmarks.BareDrivers} and
  *       {@link io.leasehold.benchmarks.RaftMembers} use the other libraries.
- *   <li>The classes whose names end in {@code Benchmarks} measure.
+ *   <li>The classes whose names end in {@code Benchmarks} measure, and so does {@link io.leasehold.benchmarks.ManyCallers}.
  *   <li>{@link io.leasehold.benchmarks.Report} writes the page.
  * </ul>
  */

@@ -130,6 +130,17 @@ class ReportTest {
     }
 
     @Test
+    void aRunOfFreeKeysNamesAnotherJvmOfTheFiguresThatItKeeps() {
+        Run earlier = new Run(
+                "etcd",
+                Map.of("date", "Monday", "processors", "2 x old", "java", "Java 17"),
+                runOf("etcd", "us", Workload.WAITERS).figures());
+        Run mixed = new Run("etcd", Map.of("java", "Java 25"), List.of(sameKey("leasehold", Role.OURS, 30)))
+                .completedBy(earlier);
+        assertThat(mixed.setting().values()).containsExactlyInAnyOrder("Java 25", "Monday on 2 x old with Java 17");
+    }
+
+    @Test
     void theCircumstancesOfARunStayInItsFile() throws IOException {
         Figure ours = new Figure("etcd", "free key", "leasehold", Role.OURS, "us", List.of(30.0));
         new Run("etcd", Map.of("load average before", "2.85", "servers", "3 x etcd"), List.of(ours)).write(results);

@@ -40,6 +40,7 @@ class SuiteRunTest {
     void onlyTheSuitesOfOneStoreShareAJvm() {
         assertThat(Suites.byStore(List.of("etcd", "raft-etcd", "s3", "etcd-10ms", "etcd-3")))
                 .containsExactly(List.of("etcd", "etcd-10ms", "etcd-3"), List.of("raft-etcd"), List.of("s3"));
+        assertThat(Suites.storeOf("postgresql-1ms-many-callers")).isEqualTo("postgresql");
     }
 
     @Test
