@@ -49,7 +49,7 @@ final class Benchmarks implements Callable<Integer> {
     /** Between two suites, so that the disk has written what the former one left, and the load has fallen. */
     private static final int SECONDS_OF_REST = 60;
 
-    /** The same in a run of only the many callers, whose servers write for a minute or two. */
+    /** The same in a run of only the many callers, which is meant to be short. */
     private static final int SECONDS_OF_SHORT_REST = 5;
 
     private static final String IN_THIS_JVM = "--in-this-jvm";
