@@ -44,8 +44,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Import;
+import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** Two instances of the example are restarted in turn under load. Before each restart, the password of their database changes. */
+/** Two instances of a shop are restarted in turn under load. Before each restart, the password of their database changes. */
 @Tag("servers")
 @Tag("slow")
 class DeploymentsTest {
@@ -64,11 +67,14 @@ class DeploymentsTest {
     private final Queue<Integer> answers = new ConcurrentLinkedQueue<>();
     private volatile boolean hasLoad = true;
 
-    /** The example, which also prints each request that it accepts, and reads new passwords from its standard input. */
+    /** The shop. It prints each request that it accepts, and reads new passwords from its standard input. */
+    @EnableAutoConfiguration
+    @EnableScheduling
+    @Import({Orders.class, ReportJob.class})
     static class Deployed implements Filter {
         public static void main(String... arguments) {
-            HikariDataSource pool = SpringApplication.run(new Class<?>[] {Application.class, Deployed.class}, arguments)
-                    .getBean(HikariDataSource.class);
+            HikariDataSource pool =
+                    SpringApplication.run(Deployed.class, arguments).getBean(HikariDataSource.class);
             System.out.println("is deployed");
             new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().forEach(password -> {
                 pool.getHikariConfigMXBean().setPassword(password);
@@ -140,7 +146,8 @@ class DeploymentsTest {
     private Instance start(int number, RunningServer server, String password) throws IOException {
         Instance instance = Instance.start(
                 Deployed.class,
-                "--spring.config.name=none", // the example's own file names a store
+                Instance.WITHOUT_WALLET_SETTINGS,
+                Instance.WITHOUT_JPA,
                 "--leasehold.strict=true",
                 "--server.address=127.0.0.1",
                 "--server.port=" + ports.get(number),

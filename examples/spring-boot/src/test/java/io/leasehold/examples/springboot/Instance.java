@@ -16,11 +16,19 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 
 /** A process that runs an application, and what it has printed. */
-final class Instance implements AutoCloseable {
+public final class Instance implements AutoCloseable {
 
     /** The tests have a driver on their class path, and not every application a database. */
     static final String WITHOUT_DATABASE =
             "--spring.autoconfigure.exclude=org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration";
+
+    /** Only the wallet uses JPA. */
+    static final String WITHOUT_JPA = "--spring.autoconfigure.exclude="
+            + "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration,"
+            + "org.springframework.boot.data.jpa.autoconfigure.DataJpaRepositoriesAutoConfiguration";
+
+    /** The example's own file has the settings of the wallet. */
+    static final String WITHOUT_WALLET_SETTINGS = "--spring.config.name=none";
 
     private final Process process;
     private final PrintStream log;
@@ -33,7 +41,7 @@ final class Instance implements AutoCloseable {
     }
 
     /** Returns at once. The application is configured by its arguments, such as {@code --leasehold.ttl=2s}. */
-    static Instance start(Class<?> application, String... settings) throws IOException {
+    public static Instance start(Class<?> application, String... settings) throws IOException {
         List<String> command = Stream.concat(
                         Stream.of(
                                 Path.of(System.getProperty("java.home"), "bin", "java")
@@ -41,6 +49,7 @@ final class Instance implements AutoCloseable {
                                 "-Xmx128m",
                                 "-XX:+UseSerialGC",
                                 "-XX:TieredStopAtLevel=1",
+                                "-Dh2.bindAddress=127.0.0.1",
                                 // the tests have another one on their class path
                                 "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
                                 "-cp",
@@ -68,23 +77,23 @@ final class Instance implements AutoCloseable {
     }
 
     /** Everything that it has printed so far. */
-    List<String> lines() {
+    public List<String> lines() {
         return lines;
     }
 
-    long count(String text) {
+    public long count(String text) {
         return lines.stream().filter(line -> line.contains(text)).count();
     }
 
     /** Returns when it has printed this text. */
-    void awaitText(String text) {
+    public void awaitText(String text) {
         assertThat(prints(text, Duration.ofMinutes(5)))
                 .as("'%s' among %s", text, lines)
                 .isTrue();
     }
 
     /** Whether it prints this text within that time. */
-    boolean prints(String text, Duration timeout) {
+    public boolean prints(String text, Duration timeout) {
         try {
             await().atMost(timeout).until(() -> count(text) > 0 || !process.isAlive());
         } catch (ConditionTimeoutException e) {
@@ -93,17 +102,17 @@ final class Instance implements AutoCloseable {
         return count(text) > 0;
     }
 
-    void say(String line) throws IOException {
+    public void say(String line) throws IOException {
         process.outputWriter().append(line).append('\n').flush();
     }
 
-    void signal(String name) throws IOException, InterruptedException {
+    public void signal(String name) throws IOException, InterruptedException {
         Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start();
         assertThat(kill.waitFor()).as("kill -" + name).isZero();
     }
 
     /** Ends it in order, as a new deployment does. Returns when it has ended, and all that it printed is there. */
-    void stop() throws IOException, InterruptedException {
+    public void stop() throws IOException, InterruptedException {
         signal("TERM"); // destroy() would close its output
         process.waitFor();
         listener.join();

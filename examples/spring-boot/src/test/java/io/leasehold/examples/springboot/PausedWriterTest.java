@@ -88,6 +88,9 @@ class PausedWriterTest {
     private Instance start(String... settings) throws IOException {
         Stream<String> common = Stream.of(
                 "--leasehold.uri=" + leases.toUri(),
+                Instance.WITHOUT_WALLET_SETTINGS,
+                Instance.WITHOUT_JPA,
+                "--leasehold.strict=true",
                 "--leasehold.ttl=2s",
                 "--spring.datasource.url=" + server.uri(),
                 "--spring.datasource.hikari.auto-commit=false"); // as Hibernate's guide advises

@@ -66,8 +66,12 @@ class RestartsTest {
     }
 
     private Instance start() throws IOException {
-        Instance instance =
-                Instance.start(LongJob.class, "--leasehold.uri=" + leases.toUri(), Instance.WITHOUT_DATABASE);
+        Instance instance = Instance.start(
+                LongJob.class,
+                "--leasehold.uri=" + leases.toUri(),
+                "--leasehold.strict=true",
+                Instance.WITHOUT_WALLET_SETTINGS,
+                Instance.WITHOUT_DATABASE);
         all.add(instance);
         return instance;
     }

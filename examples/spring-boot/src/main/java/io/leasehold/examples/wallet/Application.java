@@ -1,11 +1,15 @@
-package io.leasehold.examples.springboot;
+package io.leasehold.examples.wallet;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** One instance. */
+/** Starts one instance of the wallet. */
 @SpringBootApplication
+@EnableCaching
+@EnableResilientMethods
 @EnableScheduling
 public class Application {
 
