@@ -7,7 +7,7 @@ import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
-/** The manual shows the first method. The others are its variants. */
+/** The first method follows the advice of the manual. The others are its variants. */
 @Service
 class Till {
 
