@@ -196,14 +196,15 @@ enum Mutant {
     PLACE_KEPT_AFTER_A_TIMEOUT("client/Admission.java", "if (!isUsable) {", "if (false) {"),
     FREE_PLACE_NOT_PASSED_ON(
             "client/Admission.java", "resumeOneOf(key.deferred); } admitNext();", "resumeOneOf(key.deferred); }"),
-    ONE_KEY_TAKES_ALL_PLACES("client/Admission.java", "this.mostShared = places / 3;", "this.mostShared = places;"),
+    ONE_KEY_TAKES_ALL_PLACES(
+            "client/Admission.java", "this.mostShared = (int) (ofCalls / 3);", "this.mostShared = places;"),
     KEY_HAS_NO_PLACE_OF_ITS_OWN(
             "client/Admission.java", "(key.taken == 0 || shared < mostShared) &&", "shared < mostShared &&"),
     SHARED_PLACE_NOT_RETURNED("client/Admission.java", "shared -= --key.taken > 0 ? 1 : 0;", "key.taken--;"),
     DEFERRED_CALL_NOT_RESUMED("client/Admission.java", "resumeOneOf(key.deferred);", ""),
     DEFERRED_RELEASE_GOES_LAST("client/Admission.java", "key.deferred.addFirst(next);", "key.deferred.addLast(next);"),
-    BACKGROUND_TAKES_ALL_PLACES("client/Admission.java", "&& takenInBackground < Math.max(1, mostShared)", ""),
-    SMALL_STORE_HAS_NO_BACKGROUND("client/Admission.java", "Math.max(1, mostShared)", "mostShared"),
+    BACKGROUND_TAKES_ALL_PLACES("client/Admission.java", "&& takenInBackground < Math.max(1, places / 3)", ""),
+    SMALL_STORE_HAS_NO_BACKGROUND("client/Admission.java", "Math.max(1, places / 3)", "places / 3"),
     BACKGROUND_PLACE_NOT_RETURNED("client/Admission.java", "takenInBackground--;", ""),
     ONE_KEY_TAKES_THE_BACKGROUND("client/Admission.java", "&& !(isBackground && key.isReleasedInBackground)", ""),
     CLOSE_WAKES_NO_CALL(
