@@ -36,28 +36,34 @@ class WalletController {
     }
 
     @PostMapping("/accounts/{id}/deposits")
-    @ConcurrencyLimit(20)
-    void deposit(@RequestHeader("Idempotency-Key") String request, @PathVariable long id, @RequestParam int cents) {
+    @ConcurrencyLimit(200)
+    void deposit(@RequestHeader("Idempotency-Key") String key, @PathVariable long id, @RequestParam int cents) {
         require(cents > 0, "The amount must be positive.");
-        wallet.deposit(request, id, cents);
+        wallet.deposit(request(key, "deposit " + cents), id, cents);
     }
 
     @PostMapping("/transfers")
-    @ConcurrencyLimit(20)
+    @ConcurrencyLimit(200)
     void transfer(
-            @RequestHeader("Idempotency-Key") String request,
+            @RequestHeader("Idempotency-Key") String key,
             @RequestParam long from,
             @RequestParam long to,
             @RequestParam int cents)
             throws InterruptedException {
         require(cents > 0, "The amount must be positive.");
         require(from != to, "The accounts must differ.");
-        wallet.transfer(request, from, to, cents);
+        wallet.transfer(request(key, "transfer " + cents + " from " + from + " to " + to), from, to, cents);
     }
 
     @PostMapping("/accounts/{id}/messages")
     void message(@PathVariable long id, @RequestParam String text) {
         partner.sendMessage(ledger.ownerOf(id), text);
+    }
+
+    /** Two customers may choose the same key, so a request counts as repeated only if it also asks for the same. */
+    private static String request(String key, String booking) {
+        require(key.matches("\\S{1,100}"), "The Idempotency-Key must have 1 to 100 characters, and no space.");
+        return key + " " + booking;
     }
 
     private static void require(boolean condition, String rule) {

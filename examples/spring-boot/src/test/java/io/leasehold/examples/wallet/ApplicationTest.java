@@ -82,6 +82,15 @@ class ApplicationTest {
 
             assertThat(balanceOf(1)).isEqualTo(200);
             assertThat(balanceOf(2)).isEqualTo(300);
+
+            assertThat(post("/accounts/2/deposits?cents=1", "")).isEqualTo(400);
+            assertThat(post("/accounts/2/deposits?cents=1", "x".repeat(4_000))).isEqualTo(400);
+            assertThat(post("/accounts/2/deposits?cents=700", "b"))
+                    .as("the key of the payer's transfer")
+                    .isEqualTo(200);
+            assertThat(balanceOf(2)).isEqualTo(1_000);
+            assertThat(ask("DELETE", "/actuator/leases/outbox", "").statusCode())
+                    .isEqualTo(405);
         }
     }
 

@@ -47,6 +47,10 @@ final class Audit {
             return request.startsWith("fee/");
         }
 
+        String key() {
+            return request.substring(0, request.indexOf(' '));
+        }
+
         Instant due() {
             return Instant.parse(request.substring("fee/".length()));
         }
@@ -81,7 +85,7 @@ final class Audit {
     /** The customers repeat each booking until it is acknowledged, so the ledger may have no other. */
     void checkBookings(Set<Booking> acknowledged) {
         Map<String, List<Row>> booked =
-                new HashMap<>(entries.stream().filter(row -> !row.isFee()).collect(groupingBy(Row::request)));
+                new HashMap<>(entries.stream().filter(row -> !row.isFee()).collect(groupingBy(Row::key)));
         for (Booking booking : acknowledged) {
             List<Row> rows = booked.getOrDefault(booking.key(), List.of());
             booked.remove(booking.key());

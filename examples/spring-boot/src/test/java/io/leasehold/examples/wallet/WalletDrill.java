@@ -236,7 +236,7 @@ final class WalletDrill implements AutoCloseable {
         Instant now = Instant.now();
         customers.book(Booking.deposit("after-" + now, accounts().getLast(), 1));
         long entry = database.sql("SELECT min(id) FROM entry WHERE request = ?")
-                .param("after-" + now)
+                .param("after-" + now + " deposit 1")
                 .query(Long.class)
                 .single();
         await("the relay after " + after)
