@@ -53,17 +53,21 @@ final class GroupStatements {
     }
 
     Part<RowChange, Written> writing(RowChange change) {
+        LeaseRecord record = change.row().record();
+        boolean isRelease = !record.namesLease() || !record.claim().isZero(); // the second grants a waiter's turn
+        return part(change, isRelease ? Purpose.RELEASE : Purpose.WRITE);
+    }
+
+    Part<RowChange, Written> extending(RowChange heartbeat) {
+        return part(heartbeat, Purpose.HEARTBEAT);
+    }
+
+    private Part<RowChange, Written> part(RowChange change, Purpose purpose) {
         Kind<RowChange, Written> kind = writes.computeIfAbsent(change.sql().text(), _ -> {
             String sql = GroupSql.of(change);
             return (connection, changes) -> writeAll(connection, sql, changes);
         });
-        LeaseRecord record = change.row().record();
-        boolean isRelease = !record.namesLease() || !record.claim().isZero(); // or it is a waiter's turn
-        return new Part<>(
-                kind,
-                isRelease ? Purpose.RELEASE : Purpose.WRITE,
-                List.of(change.row().key()),
-                change);
+        return new Part<>(kind, purpose, List.of(change.row().key()), change);
     }
 
     private List<Answer<Map<String, Supplier<Stored>>>> readAll(SqlConnection connection, List<List<String>> members)

@@ -10,7 +10,6 @@ import io.leasehold.ProviderTraits.WaitBound;
 import io.leasehold.Watch;
 import io.leasehold.internal.text.SharedPhrases;
 import io.leasehold.jdbc.RequestGroups.Alone;
-import io.leasehold.jdbc.RequestGroups.Part;
 import io.leasehold.jdbc.SqlConnection.Work;
 import io.leasehold.recordstore.StoreFeatures;
 import io.leasehold.recordstore.spi.BatchedReads;
@@ -45,6 +44,12 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     /** Reading a row by its primary key costs the server little. Only the first waiter polls so often, and only while turns are short. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
+    /**
+     * Further heartbeats of leases are grouped. Each lease needs one before it can share heartbeats, and groups grant keys far faster than single
+     * statements could extend them. A client with few leases stays below this, also with its second tries.
+     */
+    private static final int MAX_HEARTBEATS_ALONE = 16;
+
     private final Connector connector;
     private final KeptConnection kept;
     private final Table table;
@@ -57,6 +62,7 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     private final RowWriter writer;
     private final Notifier notifier;
     private final RequestGroups groups;
+    private final RequestGroups heartbeatGroups;
     private final GroupStatements inGroup;
 
     /** Uses a table that exists. */
@@ -81,6 +87,7 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
         this.origins = new OriginReader(table.database(), statements, state, reader);
         this.writer = new RowWriter(table, options, statements, state, reader, notifier, this::keepConnectionFor);
         this.groups = new RequestGroups(requests, canGroup() ? options.mostAlone() : Integer.MAX_VALUE);
+        this.heartbeatGroups = new RequestGroups(requests, canGroup() ? MAX_HEARTBEATS_ALONE : Integer.MAX_VALUE);
         this.inGroup = new GroupStatements(statements, state, reader);
         this.notifications = options.scope().isEmpty() || options.sharesSessions()
                 ? Optional.empty()
@@ -170,12 +177,18 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
                         (connection, left) -> connection.run(left, () -> request.on(connection)));
     }
 
-    /** Heartbeats have connections of their own, and never share the fate of a group. */
+    /** A heartbeat has connections of its own, so no number of calls puts it into a group. */
     @Override
     public Written compareAndSet(String key, Version expected, LeaseRecord record, Duration timeout) throws Exception {
         Write write = new Write(key, expected, record);
         Alone<Written> alone = time -> super.compareAndSet(key, expected, record, time);
-        return write.isHeartbeat() ? alone.send(timeout) : write(timeout, () -> writer.changeOf(write), alone);
+        if (!write.isHeartbeat()) {
+            return write(timeout, () -> writer.changeOf(write), alone);
+        }
+        return key.startsWith(LeaseAdmin.SESSIONS)
+                ? alone.send(timeout)
+                : heartbeatGroups.send(
+                        timeout, () -> ifReady(() -> writer.changeOf(write)).map(inGroup::extending), alone);
     }
 
     @Override
@@ -187,12 +200,12 @@ final class JdbcRecordStore extends BlockingStore<SqlConnection> {
     }
 
     private Written write(Duration timeout, Work<Optional<RowChange>> change, Alone<Written> alone) throws Exception {
-        return groups.send(timeout, () -> partOf(change), alone);
+        return groups.send(timeout, () -> ifReady(change).map(inGroup::writing), alone);
     }
 
-    private Optional<Part<RowChange, Written>> partOf(Work<Optional<RowChange>> change) {
+    private static Optional<RowChange> ifReady(Work<Optional<RowChange>> change) {
         try {
-            return change.run().map(inGroup::writing);
+            return change.run();
         } catch (SQLException tooEarly) {
             return Optional.empty(); // alone, it is repeated until the server's clock has reached its token
         }

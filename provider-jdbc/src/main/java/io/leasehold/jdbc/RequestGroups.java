@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  *
  * <ol>
  *   <li>While there is a connection for each request, it goes alone. A further one joins the group of its kind, which leaves when it gets a connection.
- *       Groups of releases get one first.
+ *       Groups of releases and heartbeats get one first.
  *   <li>If the server has surely not applied a group, each member goes alone. So an error reaches only the caller whose row has caused it.
  *   <li>A member whose row was locked joins another group after a pause. So it keeps no connection busy.
  *   <li>A group without an answer is never sent again. Each member learns that as it would alone.
@@ -41,6 +41,9 @@ final class RequestGroups {
     static final int CALLS_PER_CONNECTION = 16;
 
     private static final int MAX_KEYS = 64;
+
+    /** All groups of heartbeats go under this name, which no key has. So while one is unanswered, the next is a second try, and avoids silent connections. */
+    private static final String OF_HEARTBEATS = "";
 
     private final RequestRunner<SqlConnection> requests;
     private final int mostAlone;
@@ -64,7 +67,8 @@ final class RequestGroups {
     enum Purpose {
         READ,
         WRITE,
-        RELEASE
+        RELEASE,
+        HEARTBEAT
     }
 
     /** What a request adds to a group. */
@@ -210,10 +214,11 @@ final class RequestGroups {
         void start() {
             Runnable unlessSent = () -> letGoAlone(takeMembers());
             try {
-                if (lane.purpose() == Purpose.RELEASE) {
-                    requests.sendFirstInBackground(timeout, this::send, unlessSent);
-                } else {
-                    requests.sendInBackground(timeout, this::send, unlessSent);
+                switch (lane.purpose()) {
+                    case READ, WRITE -> requests.sendInBackground(timeout, this::send, unlessSent);
+                    case RELEASE -> requests.sendFirstInBackground(timeout, this::send, unlessSent);
+                    case HEARTBEAT ->
+                        requests.sendHeartbeatInBackground(OF_HEARTBEATS, timeout, this::send, unlessSent);
                 }
             } catch (IllegalStateException closed) {
                 unlessSent.run();

@@ -23,9 +23,11 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -430,8 +432,56 @@ class GroupMembersTest {
         assertThat(store.keys("", LONG)).containsExactlyInAnyOrder(LeaseAdmin.CLEANUP, "changed");
     }
 
+    /** Returns the first heartbeat of each of so many new leases, by key. */
+    private SequencedMap<String, Callable<Written>> heartbeats(int count) throws Exception {
+        SequencedMap<String, Callable<Written>> beats = new LinkedHashMap<>();
+        for (int i = 0; i < count; i++) {
+            LeaseRecord grant = grant("held" + i, store.life("").floor());
+            Version version =
+                    store.create(grant.key(), grant, cleanup, LONG).version().orElseThrow();
+            beats.put(
+                    grant.key(),
+                    () -> store.compareAndSet(
+                            grant.key(), version, grant.toBuilder().beat(1).build(), LONG));
+        }
+        return beats;
+    }
+
     @Test
-    void heartbeatsStaySingle() throws Exception {
+    void r10_12_aGroupedHeartbeatGetsItsSecondTryWhileAllOtherConnectionsHang() throws Exception {
+        SequencedMap<String, Callable<Written>> beats = heartbeats(17);
+        occupyConnection();
+        connections.letGroupsPass();
+        List<Future<Written>> firstTries =
+                beats.values().stream().map(GroupMembersTest::member).toList();
+        await("the first try is late")
+                .during(Duration.ofMillis(100))
+                .until(() -> !firstTries.getLast().isDone());
+
+        assertApplied(member(beats.lastEntry().getValue()), beats.lastEntry().getKey());
+        assertThat(firstTries).noneMatch(Future::isDone);
+    }
+
+    @Test
+    void r6_4_heartbeatsBeyondSixteenShareAStatement() throws Exception {
+        Map<String, Callable<Written>> heartbeats = heartbeats(40);
+
+        occupyConnection();
+        Map<String, Future<Written>> beats = new HashMap<>();
+        heartbeats.forEach((key, heartbeat) -> beats.put(key, member(heartbeat)));
+        connections.goOn();
+
+        for (Map.Entry<String, Future<Written>> beat : beats.entrySet()) {
+            assertApplied(beat.getValue(), beat.getKey());
+        }
+        assertThat(connections.takeStatements())
+                .hasSize(16 + 1)
+                .filteredOn(WatchedConnections::isOfGroup)
+                .hasSize(1);
+    }
+
+    @Test
+    void aLoneHeartbeatStaysSingle() throws Exception {
         LeaseRecord grant = grant("held", store.life("").floor());
         Version version = store.create("held", grant, cleanup, LONG).version().orElseThrow();
         connections.takeStatements();

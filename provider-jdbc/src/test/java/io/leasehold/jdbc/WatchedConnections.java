@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 
 /** Notes the statements of a store, and can hold them up before they are sent. */
 final class WatchedConnections implements ConnectionSource {
@@ -18,6 +19,8 @@ final class WatchedConnections implements ConnectionSource {
     private final AtomicInteger opened = new AtomicInteger();
     private final AtomicInteger held = new AtomicInteger();
     private volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
+
+    private volatile Predicate<String> holds = _ -> true;
 
     WatchedConnections(ConnectionSource source) {
         this.source = source;
@@ -44,13 +47,19 @@ final class WatchedConnections implements ConnectionSource {
         if (!statement.contains("select pg_notify(?, message)")) {
             statements.add(statement);
             held.incrementAndGet();
-            gate.join();
+            if (holds.test(statement)) {
+                gate.join();
+            }
             held.decrementAndGet();
         }
     }
 
     void hold() {
         gate = new CompletableFuture<>();
+    }
+
+    void letGroupsPass() {
+        holds = statement -> !isOfGroup(statement);
     }
 
     int held() {
