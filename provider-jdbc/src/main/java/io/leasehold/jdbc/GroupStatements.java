@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -163,7 +164,9 @@ final class GroupStatements {
         Object[] columns = new Object[rows.getFirst().size()];
         for (int i = 0; i < columns.length; i++) {
             int index = i;
-            Object[] column = rows.stream().map(row -> row.get(index)).toArray();
+            // the driver sends an array of one type as it is, but escapes each character of an Object[]
+            IntFunction<Object[]> array = rows.getFirst().get(i) instanceof Long ? Long[]::new : String[]::new;
+            Object[] column = rows.stream().map(row -> row.get(index)).toArray(array);
             columns[i] = connection.jdbc().createArrayOf(GroupSql.typeOf(column[0]), column);
         }
         try (PreparedStatement transaction = statements.prepare(connection, sql, columns)) {

@@ -115,7 +115,10 @@ final class Notifier {
 
     private boolean send(SqlConnection connection, List<String> messages) throws SQLException {
         try (PreparedStatement notify = statements.prepare(
-                connection, NOTIFY, channel, connection.jdbc().createArrayOf("text", messages.toArray()))) {
+                connection,
+                NOTIFY,
+                channel,
+                connection.jdbc().createArrayOf("text", messages.toArray(String[]::new)))) {
             return notify.execute();
         }
     }
