@@ -73,6 +73,10 @@ class ShownBeansTest {
     private List<String> displacedBy(List<String> blocks) throws Exception {
         Class<?> page = PageCode.ofBlocks(blocks).with("""
                 import jakarta.jms.ConnectionFactory;
+                import org.springframework.dao.DataAccessResourceFailureException;
+                import org.springframework.transaction.TransactionException;
+                import org.springframework.web.client.RestClientException;
+                static class JpaSystemException extends RuntimeException {} // JPA is not on this class path
                 interface Shop { void ship(String order); void book(String payment); }
                 """).compile(directory);
         assertThat(DrillInstance.componentsOf(page))
