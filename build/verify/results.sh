@@ -1,8 +1,7 @@
 # shellcheck shell=bash
-# Copies the results of whole TCK runs into the table at the end of docs/testing.md, which names one commit for all but its older rows.
+# Copies the results of whole TCK runs into the table at the end of docs/testing.md.
 
 results_page=docs/testing.md
-commit_sentence='The table describes the commit'
 row_pattern='^| .[A-Za-z0-9]*TckTest. '
 
 tested_commit() {
@@ -23,43 +22,21 @@ record_results() {
     [ -f "$report" ] || continue
     test=${report%.txt}
     test="| \`${test##*.}\` "
-    line="$test| $(cells_of "$report")"
+    line="$test| $2 | $(cells_of "$report")"
     if [[ ! $2 =~ ^[0-9a-f]+$ ]]; then
       echo "verify: not recorded, because the code is not committed: $line"
       continue
     fi
     echo "verify: recorded in $results_page: $line"
     {
-      sed -e "/$row_pattern/d" -e "s/^$commit_sentence [0-9a-f]*/$commit_sentence $2/" "$results_page"
+      sed "/$row_pattern/d" "$results_page"
       {
-        rows_at "$2" | grep -vF "$test" || true
+        grep "$row_pattern" "$results_page" | grep -vF "$test" || true
         echo "$line"
       } | LC_ALL=C sort
     } >"$1/page"
     cp "$1/page" "$results_page"
   done
-}
-
-# Prints the table's rows, and marks those whose code differs in the commit $1.
-rows_at() {
-  local described start test rest
-  described=$(sed -n "s/^$commit_sentence \([0-9a-f]*\).*/\1/p" "$results_page")
-  grep "$row_pattern" "$results_page" | while IFS='`' read -r start test rest; do
-    [[ $rest = ' (older'* ]] || runs_same_code "$test" "$described" "$1" || rest=" (older: $described)$rest"
-    echo "$start\`$test\`$rest"
-  done
-}
-
-# Whether the test class $1, its provider, the client and the TCK are the same in the commits $2 and $3.
-runs_same_code() {
-  local source module paths=(pom.xml)
-  source=$(git ls-files "provider-*/$1.java")
-  [ -n "$source" ] || return 1
-  paths+=("$source")
-  for module in api history record-store tck testing "${source%%/*}"; do
-    paths+=(":(glob)$module/**/src/main/**" ":(glob)$module/**/pom.xml")
-  done
-  git diff --quiet "$2" "$3" -- "${paths[@]}" 2>/dev/null
 }
 
 cells_of() {

@@ -10,8 +10,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** How {@code ./verify provider} writes the table of TCK results, in a repository with two providers. It needs Git. */
 @Tag("servers")
@@ -23,7 +21,7 @@ class TckResultsTest {
             1.1   required   store  passed
             3.4   required   store  untested
             """;
-    private static final String CELLS = "| server 1.0 | 1:05 | 1 | none | 3.4 |";
+    private static final String HEADING = "| test | commit | server | time | rules passed | failed | untested |";
 
     @TempDir
     Path clone;
@@ -32,36 +30,22 @@ class TckResultsTest {
     void recordBothProviders() throws Exception {
         shell("git init -q");
         write(".gitignore", "target");
-        write("docs/testing.md", "The table describes the commit 0.\n");
+        write("docs/testing.md", HEADING + "\n");
         write("provider-a/src/test/ATckTest.java", "");
         commit("provider-b/member/src/test/BTckTest.java");
         recordRunOf("ATckTest");
         recordRunOf("BTckTest");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"provider-a/src/main/A.java", "provider-b/README.md", "cli/src/main/Main.java"})
-    void aRowStaysCurrentWhileItsCodeIsTheSame(String file) throws Exception {
-        String commit = commit(file);
+    @Test
+    void eachRowKeepsItsCommitUntilItRunsAgain() throws Exception {
+        String first = shell("git rev-parse --short=8 HEAD").strip();
+        String second = commit("api/src/main/Lease.java");
 
         assertThat(recordRunOf("ATckTest").lines())
-                .containsExactly(
-                        "The table describes the commit " + commit + ".",
-                        "| `ATckTest` " + CELLS,
-                        "| `BTckTest` " + CELLS);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"provider-b/client/src/main/B.java", "api/src/main/Lease.java", "tck/pom.xml", "pom.xml"})
-    void aRowOfOtherCodeIsMarkedUntilItRunsAgain(String file) throws Exception {
-        String tested = shell("git rev-parse --short=8 HEAD").strip();
-        commit(file);
-        recordRunOf("ATckTest");
-        commit("api/src/main/Later.java");
-
-        assertThat(recordRunOf("ATckTest").lines())
-                .endsWith("| `ATckTest` " + CELLS, "| `BTckTest` (older: " + tested + ") " + CELLS);
-        assertThat(recordRunOf("BTckTest").lines()).endsWith("| `ATckTest` " + CELLS, "| `BTckTest` " + CELLS);
+                .containsExactly(HEADING, row("ATckTest", second), row("BTckTest", first));
+        assertThat(recordRunOf("BTckTest").lines())
+                .containsExactly(HEADING, row("ATckTest", second), row("BTckTest", second));
     }
 
     @Test
@@ -70,6 +54,10 @@ class TckResultsTest {
         write("provider-c/src/test/CTckTest.java", "");
 
         assertThat(recordRunOf("CTckTest")).isEqualTo(before);
+    }
+
+    private static String row(String test, String commit) {
+        return "| `%s` | %s | server 1.0 | 1:05 | 1 | none | 3.4 |".formatted(test, commit);
     }
 
     /** Returns the page. */
