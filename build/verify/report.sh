@@ -45,7 +45,8 @@ errors_in() {
     /^The logs of .* are in / { print; found = 1; next }
     /^\[(ERROR|WARNING)\] .*\.java:\[/ { print; next }
     /<<< (FAILURE|ERROR)!$/ { left = 25 }
-    /^\[ERROR\] (Failed to execute goal|verify:)/ { left = 5 }
+    /^\[ERROR\] (Failed to execute goal|There was a timeout|verify:)/ { left = 5 }
+    /^\[INFO\] .* SKIPPED$/ { sub(/^\[INFO\] /, ""); sub(/[ .]+SKIPPED$/, ""); print "NOT RUN, because a module that it needs did not build: " $0 }
     /^\[INFO\]/ { left = 0 }
     /^\tat (org\.junit|org\.apache\.maven|java\.base)/ { next }
     left-- > 0 { print; found = 1 }

@@ -51,13 +51,20 @@ run_step() {
 }
 
 # Runs Maven on every module, as many at once as there are processors. Of two -T, the user's comes first and counts.
-# --fail-at-end would skip all that depend on a failed module. --fail-never exits with 0, so the log has to tell.
+# A module that does not build takes its dependents out: with --fail-never, they would get its jar from the local repository.
+# A failed test must not, so Maven ignores it, and the log has to tell.
 maven_to_the_end() {
   local status=0
   echo "${maven_begins:?}"
-  MAVEN_OPTS=${MAVEN_OPTS-$maven_jvm} maven "${maven_options[@]}" -T1C --fail-never "$@" | tee "$logs/maven.log" || status=$?
+  MAVEN_OPTS=${MAVEN_OPTS-$maven_jvm} maven "${maven_options[@]}" -T1C --fail-at-end -Dmaven.test.failure.ignore "$@" |
+    tee "$logs/maven.log" || status=$?
   echo "${maven_ends:?}"
-  [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log"
+  [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log" && ! reports_an_error "$logs/maven.log"
+}
+
+# Surefire also calls it an error if a JVM is slow to exit after its last test, which fails no build.
+reports_an_error() {
+  awk '/^\[ERROR\]/ && !/going to kill self fork JVM/ { found = 1 } END { exit !found }' "$1"
 }
 
 # Runs the tests that the options select. A selection that finds none is a mistake.
