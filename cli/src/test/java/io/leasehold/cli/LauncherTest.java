@@ -264,7 +264,7 @@ class LauncherTest {
             refusing.bind(new InetSocketAddress("127.0.0.1", 0));
             assertThat(bash("""
                             for option in '' -Dio.lettuce.core.jfr=true; do
-                              LEASEHOLD_JAVA_OPTS="-verbose:class $option" leasehold exec --provider redis://127.0.0.1:%d k -- true 2>&1 |
+                              LEASEHOLD_JAVA_OPTS="-verbose:class $option" leasehold exec --wait 0 --provider redis://127.0.0.1:%d k -- true 2>&1 |
                                 grep -c ' jdk.jfr.internal.MetadataRepository source'
                             done
                             """.formatted(refusing.getLocalPort()))).isEqualTo("0\n1\n");
