@@ -28,6 +28,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 class WalletDrillTest {
 
     private static final String SHORT_TTL = "--leasehold.ttl=3s";
+    private static final String NO_GATE = "--leasehold.fenced-transactions=false";
+    private static final String NO_GATE_TO_PRUNE = "--leasehold.gate-prune-prefixes=";
     private static final int REQUESTS = 300;
 
     /** The client and the wallet cache something for each new account, up to their limits. */
@@ -100,7 +102,8 @@ class WalletDrillTest {
                 data,
                 number -> List.of(
                         "--leasehold.uri=" + ofStore.resolve("leases-" + number).toUri(),
-                        "--leasehold.fenced-transactions=false"))) {
+                        NO_GATE,
+                        NO_GATE_TO_PRUNE))) {
             drill.start();
             drill.burst();
 
@@ -113,8 +116,8 @@ class WalletDrillTest {
     @Tag("slow")
     void withoutTheFenceTheAuditFindsTheLateWrite() throws Exception {
         try (RunningServer store = new PostgresLauncher(ofStore).start();
-                WalletDrill drill = new WalletDrill(
-                        data, _ -> List.of(uriOf(store), SHORT_TTL, "--leasehold.fenced-transactions=false"))) {
+                WalletDrill drill =
+                        new WalletDrill(data, _ -> List.of(uriOf(store), SHORT_TTL, NO_GATE, NO_GATE_TO_PRUNE))) {
             drill.start();
             drill.pause(WalletDrill.leaderIn(store));
 
