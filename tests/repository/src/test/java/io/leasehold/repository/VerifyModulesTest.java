@@ -30,7 +30,7 @@ class VerifyModulesTest {
             """;
     private static final String MODULES = """
             <packaging>pom</packaging>
-            <modules><module>library</module><module>shop</module></modules>
+            <modules><module>bom</module><module>library</module><module>shop</module></modules>
             """;
     private static final String NEEDS_LIBRARY = """
             <dependencies>
@@ -51,7 +51,7 @@ class VerifyModulesTest {
         Path root = Path.of("../..").toRealPath();
         String version = run(0, "sed -n 's|^  <version>\\(.*\\)</version>.*|\\1|p' '%s/pom.xml'".formatted(root))
                 .strip();
-        run(0, "cp -R '%s/verify' '%s/build' .".formatted(root, root));
+        run(0, "cp -R '%s'/{verify,build,bom} .".formatted(root));
         write("pom.xml", POM.formatted("leasehold-parent", version, project.relativize(root), "both", MODULES));
         write("library/pom.xml", POM.formatted("both", version, "..", "library", ""));
         write("library/src/main/java/Library.java", "class Library {}");
@@ -80,7 +80,7 @@ class VerifyModulesTest {
     void aJvmThatEndsInATestFailsTheStep() throws Exception {
         write("shop/src/test/java/ShopTest.java", TEST.formatted("ShopTest", "System.exit(0);"));
 
-        assertThat(run(1, "bash verify all")).contains("verify: build failed");
+        assertThat(run(1, "bash verify all")).contains("verify: build failed", "on project shop");
     }
 
     @Test
