@@ -103,7 +103,8 @@ class VerifyModulesTest {
                 .put(
                         "MAVEN_ARGS",
                         "-P!linters,!gates -Dmaven.repo.local=%s -Dmaven.repo.local.tail=%s"
-                                .formatted(project.resolve("target/repository"), System.getProperty("localRepository")));
+                                .formatted(
+                                        project.resolve("target/repository"), System.getProperty("localRepository")));
         Process process =
                 builder.directory(project.toFile()).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -101,9 +101,7 @@ class WalletDrillTest {
         try (WalletDrill drill = new WalletDrill(
                 data,
                 number -> List.of(
-                        "--leasehold.uri=" + ofStore.resolve("leases-" + number).toUri(),
-                        NO_GATE,
-                        NO_GATE_TO_PRUNE))) {
+                        "--leasehold.uri=" + ofStore.resolve("leases-" + number).toUri(), NO_GATE, NO_GATE_TO_PRUNE))) {
             drill.start();
             drill.burst();
 
