@@ -93,7 +93,7 @@ final class Builds {
         return files;
     }
 
-    /** The previous release is compiled against today's public types, so its sources lose what those no longer have. */
+    /** The previous release is compiled against today's public types, so its sources lose what those no longer have, and get what they demand. */
     private static String forTodaysApi(String source) {
         return source.replaceAll(
                         "LeaseSpec.Copies.waitingAs\\((\\w+), (.*)\\);", "LeaseSpec.Copies.withStay($2, Stay.of($1));")
@@ -105,6 +105,9 @@ final class Builds {
                 .replace("LeaseSpec.Copies::waitsOutFinishedHold", "any -> Stay.of(any).awaitsFinishedHold()")
                 .replace(
                         "LeaseSpec.Copies::waitsOutGracePeriod", "any -> Stay.of(any).reaches(Stay.Reach.GRACE_PERIOD)")
+                .replace(
+                        "public void bindTo(",
+                        "public boolean isBoundTo(Thread t) { throw new AssertionError(); } public void bindTo(")
                 .replace("origin.loss() == Loss.RULED_OUT", "false")
                 .replace("SharedPhrases.usesServerClock", "io.leasehold.internal.StoreTraits.usesServerClock")
                 .replaceAll("\\bStay\\.", "io.leasehold.internal.Stay.");
