@@ -225,6 +225,14 @@ class SimulationTest {
         System.out.printf("%s: seed %d%n", mutant, found.getAsLong());
     }
 
+    /** Shows in CI when {@link Builds} can no longer compile that client. */
+    @Test
+    @Tag("integration")
+    void aClientOfThePreviousReleasePlaysOneSeed(@TempDir Path directory) throws Exception {
+        ClientCode old = Builds.released(directory);
+        assertThat(Seeds.play(FIRST_SEED, 1, List.of(old, Builds.TODAY)).failed).isEmpty();
+    }
+
     @Test
     @Tag("slow")
     @Tag("upgrade")
