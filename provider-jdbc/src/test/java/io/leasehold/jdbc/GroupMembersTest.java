@@ -50,10 +50,11 @@ class GroupMembersTest {
 
     private static SqlServer server;
 
+    private volatile int isolation = Connection.TRANSACTION_SERIALIZABLE;
     private final LeaseScheduler scheduler = LeaseClock.system().newScheduler("test");
     private final WatchedConnections connections = new WatchedConnections(() -> {
         Connection connection = DriverManager.getConnection(server.url());
-        connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+        connection.setTransactionIsolation(isolation);
         return connection;
     });
     private JdbcRecordStore store;
@@ -71,12 +72,16 @@ class GroupMembersTest {
 
     @BeforeEach
     void open() throws Exception {
+        connect();
+        cleanup = NewKeysTest.insert(store, LeaseAdmin.CLEANUP);
+    }
+
+    private void connect() throws Exception {
         store = JdbcLeases.at(connections, 1)
                 .maxConnections(4)
                 .groupAll()
                 .connect(ProviderContext.of(LeaseClock.system(), scheduler));
         store.readSettings(LONG);
-        cleanup = NewKeysTest.insert(store, LeaseAdmin.CLEANUP);
     }
 
     @AfterEach
@@ -464,6 +469,11 @@ class GroupMembersTest {
 
     @Test
     void r6_4_heartbeatsBeyondSixteenShareAStatement() throws Exception {
+        // Single heartbeats run on several connections. If those are serializable, the server may refuse one, which
+        // is then repeated.
+        store.close();
+        isolation = Connection.TRANSACTION_READ_COMMITTED;
+        connect();
         Map<String, Callable<Written>> heartbeats = heartbeats(40);
 
         occupyConnection();
