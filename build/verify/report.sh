@@ -39,18 +39,21 @@ failures_of() {
   done
 }
 
-# Shows the errors in the log $1, or its end if it has none of a known form.
+# Shows the errors in the log $1, or its other errors and its end if it has none of a known form.
 errors_in() {
   awk '
     /^The logs of .* are in / { print; found = 1; next }
     /^\[(ERROR|WARNING)\] .*\.java:\[/ { print; next }
     /<<< (FAILURE|ERROR)!$/ { left = 25 }
     /^\[ERROR\] (Failed to execute goal|There was a timeout|verify:)/ { left = 5 }
-    /^\[INFO\] .* SKIPPED$/ { sub(/^\[INFO\] /, ""); sub(/[ .]+SKIPPED$/, ""); print "NOT RUN, because a module that it needs did not build: " $0 }
+    /^\[INFO\] .* SKIPPED$/ { sub(/^\[INFO\] /, ""); sub(/[ .]+SKIPPED$/, ""); print "NOT RUN, because another module failed: " $0 }
+    /^\[INFO\] Running [^ ]+$/ { running[$3] }
+    /\] Tests run: .* -- in / { delete running[$NF] }
     /^\[INFO\]/ { left = 0 }
     /^\tat (org\.junit|org\.apache\.maven|java\.base)/ { next }
     left-- > 0 { print; found = 1 }
-    END { exit !found }' "$1" || tail -n 40 "$1"
+    END { for (class in running) print "DID NOT END: " class; exit !found }' "$1" ||
+    { grep -a '^\[ERROR\]' "$1" | head -n 20 || true; tail -n 40 "$1"; }
 }
 
 # Names the logs that the test class $1 has written since the file $2 was, with the seeds and the servers' logs that they name.

@@ -2,6 +2,7 @@
 # Runs the steps of ./verify one after the other, also after one has failed, and reports on all of them.
 
 logs=${root:?}/target/verify
+maven_log=$logs/maven-$$.log # it decides the outcome, so a second run in this checkout must not overwrite it
 maven_options=(-B -ntp)
 resume=false
 
@@ -31,6 +32,7 @@ run_steps() {
     ) 2>&1 | tee "$logs/$step.log" | show_progress
     status=$?
     set -e
+    rm -f "$maven_log"
     if [ "$status" = 0 ]; then remember_step "$step" "$state"; else failed+=("$step"); fi
     table+=$(row "$step" "$status" $((SECONDS - started)))$'\n'
   done
@@ -57,9 +59,9 @@ maven_to_the_end() {
   local status=0
   echo "${maven_begins:?}"
   MAVEN_OPTS=${MAVEN_OPTS-$maven_jvm} maven "${maven_options[@]}" -T1C --fail-at-end -Dmaven.test.failure.ignore "$@" |
-    tee "$logs/maven.log" || status=$?
+    tee "$maven_log" || status=$?
   echo "${maven_ends:?}"
-  [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$logs/maven.log" && ! reports_an_error "$logs/maven.log"
+  [ "$status" = 0 ] && grep -q '^\[INFO\] BUILD SUCCESS' "$maven_log" && ! reports_an_error "$maven_log"
 }
 
 # Surefire also calls it an error if a JVM is slow to exit after its last test, which fails no build.
@@ -70,7 +72,7 @@ reports_an_error() {
 # Runs the tests that the options select. A selection that finds none is a mistake.
 maven_test() {
   maven_to_the_end "$@" test || return
-  case $(count_tests "$logs/maven.log") in
+  case $(count_tests "$maven_log") in
   '0 passed'*)
     echo "verify: no test ran"
     return 1

@@ -65,8 +65,10 @@ class VerifyModulesTest {
         write("library/src/main/java/Library.java", "class Library { Missing field; }");
 
         assertThat(run(1, "bash verify all"))
-                .contains("Library.java", "NOT RUN, because a module that it needs did not build: shop")
+                .contains("Library.java", "NOT RUN, because another module failed: shop")
                 .endsWith("tests: 0 passed, 0 failed, 0 skipped\n");
+        assertThat(run(1, "bash verify --projects=shop")).contains("Library.java");
+        assertThat(run(64, "bash verify -rf:shop")).contains("from the local repository");
     }
 
     @Test
@@ -87,7 +89,20 @@ class VerifyModulesTest {
     void aJvmThatExceedsItsTimeFailsTheStep() throws Exception {
         write("shop/src/test/java/ShopTest.java", TEST.formatted("ShopTest", "Thread.sleep(60_000);"));
 
-        assertThat(run(1, "bash verify all -Dsurefire.timeout=2")).contains("There was a timeout");
+        assertThat(run(1, "bash verify all -Dsurefire.timeout=2"))
+                .contains("There was a timeout", "DID NOT END: ShopTest");
+    }
+
+    /** The second run begins after the library's test has failed, and ends before the first one. */
+    @Test
+    void aSecondRunInTheCheckoutHidesNoFailure() throws Exception {
+        write("library/src/test/java/LibraryTest.java", TEST.formatted("LibraryTest", "assert false;"));
+        write("shop/src/test/java/ShopTest.java", TEST.formatted("ShopTest", """
+                var second = new ProcessBuilder("bash", "../verify", "--projects=bom");
+                assert second.redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor() == 0;
+                """));
+
+        assertThat(run(1, "bash verify all")).contains("verify: build failed");
     }
 
     private void write(String name, String content) throws IOException {

@@ -61,6 +61,12 @@ class VerifyOutputTest {
         assertThat(verify(1, "echo 'the POM cannot be read'; exit 1")).contains("the POM cannot be read");
     }
 
+    @Test
+    void anErrorOfAnUnknownFormIsShownAlthoughMuchFollowsIt() throws Exception {
+        assertThat(verify(1, "echo '[ERROR] the licence is missing'; seq 50; echo '[INFO] BUILD SUCCESS'"))
+                .contains("the licence is missing");
+    }
+
     private String verify(int exitCode, String maven) throws Exception {
         Files.writeString(copy.resolve("mvn"), MAVEN + maven);
         String script = "cp -R \"$0/verify\" \"$0/build\" . && chmod +x mvn && bash verify";
