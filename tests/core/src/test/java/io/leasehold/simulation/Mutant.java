@@ -142,7 +142,7 @@ enum Mutant {
     RECLAIM_FOLLOWS_THE_KEY(
             "client/Acquirer.java",
             "changed = spent.record();",
-            "changed = spent.record(); toReclaim = attempt.request.reclaim() == Reclaim.NEVER ? null : changed;"),
+            "changed = spent.record(); toReclaim = attempt.request.reclaim() == Reclaim.NEVER ? null : changed.generation();"),
     GIVEN_UP_GRANT_REFUSES_ITS_CLIENT("client/Releaser.java", "givenUp.add(leaseId);", ""),
     FAILED_RELEASE_REFUSES_ITS_CLIENT("client/Releaser.java", "if (request.successor().isEmpty())", "if (false)"),
     FAILED_HAND_OVER_TAKEN_BACK("client/Releaser.java", "if (request.successor().isEmpty())", "if (true)"),

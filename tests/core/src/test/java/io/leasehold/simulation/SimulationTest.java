@@ -42,7 +42,7 @@ class SimulationTest {
             Map.entry(Mutant.LIMIT_FREES_NO_KEY, 39),
             Map.entry(Mutant.CLAIM_GIVEN_TO_THE_APPLICATION, 1),
             Map.entry(Mutant.SUSPEND_NOT_NOTICED, 128),
-            Map.entry(Mutant.FORWARD_STEP_NOT_COUNTED, 47),
+            Map.entry(Mutant.FORWARD_STEP_NOT_COUNTED, 87),
             Map.entry(Mutant.JOINER_OVERTAKES_FOR_EVER, 947),
             Map.entry(Mutant.CONTENDER_WAITS_NINE_TENTHS_OF_THE_TTL, 3),
             Map.entry(Mutant.CONTENDER_BLIND_TO_HEARTBEATS, 2),
