@@ -303,6 +303,9 @@ final class Safety {
         givenUp.clear();
         revocations.clear();
         forgottenTerms.remove(key);
+        if (key.equals(LeaseAdmin.CLEANUP)) { // only this record remembers them
+            forgottenTerms.values().removeIf(term -> term > now.term());
+        }
         lowestTerm = 1; // until the operator has raised it again
     }
 
