@@ -7,8 +7,8 @@ import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.internal.ConclusiveRead;
 import io.leasehold.internal.InGracePeriod;
+import io.leasehold.internal.SeatKeys;
 import io.leasehold.internal.move.MoveRecord;
-import io.leasehold.recipe.RecipeKey;
 import io.leasehold.spi.Deadline;
 import io.leasehold.spi.LeaseRules;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
-/** What is left to do when the old store is closed, before the new one may decide alone. */
+/** What has to be done around the closing of the old store, before the new one may decide alone. */
 final class Handover {
 
     /** The attribute in which a scheduled job notes its last run. */
@@ -111,20 +111,22 @@ final class Handover {
 
     /** Two things outlast a lease: which seats of a group may be taken, and which scheduled run was the last. */
     void copyWhatRecipesRemember() throws InterruptedException {
-        next.inParallel(old.find(found -> isSizeOfGroup(found) || notesRunInOldAlone(found)), record -> {
-            if (isSizeOfGroup(record)) {
-                LeaseRecord unused =
-                        next.client().admin().publishTerm(record.key(), move.term() + 1, MoveParty.TIMEOUT);
+        next.inParallel(old.find(found -> SeatKeys.isSize(found.key()) || notesRunInOldAlone(found)), record -> {
+            if (SeatKeys.isSize(record.key())) {
+                copySize(record);
             } else {
                 copyNote(record);
             }
         });
     }
 
-    private static boolean isSizeOfGroup(LeaseRecord record) {
-        return RecipeKey.parse(record.key())
-                .filter(key -> key.part() == RecipeKey.Part.SIZE && key.number() > 0)
-                .isPresent();
+    /** Must precede the closing. That leaves these records with the old store's lowest term, so a cleanup may delete them while their seats are taken. */
+    void copySizes() throws InterruptedException {
+        next.inParallel(old.find(found -> SeatKeys.isSize(found.key())), this::copySize);
+    }
+
+    private void copySize(LeaseRecord size) throws InterruptedException {
+        LeaseRecord unused = next.client().admin().publishTerm(size.key(), move.term() + 1, MoveParty.TIMEOUT);
     }
 
     private boolean notesRunInOldAlone(LeaseRecord record) {

@@ -318,9 +318,12 @@ public final class StoreMove {
         }
         next.pause(UNTIL_ALL_KNOW);
         progress.accept("closing the old store");
+        Handover handover = new Handover(old, next, move);
+        if (move.needsOldStore()) {
+            handover.copySizes();
+        }
         old.raiseLowestTerm(move.closingTerm(), progress);
 
-        Handover handover = new Handover(old, next, move);
         List<LeaseRecord> left = handover.awaitHoldersOfOldAlone(progress);
         if (!left.isEmpty()) {
             return new Status(Phase.SWITCHING, left);

@@ -3,10 +3,12 @@ package io.leasehold.internal.move;
 import io.leasehold.LeaseId;
 import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseUnavailableException;
+import io.leasehold.internal.SeatKeys;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers reads from the store in which every holder is. That is the old store until the switch begins, and the new one after it. In between, it is
@@ -36,15 +38,31 @@ final class MovingView {
         if (!move.needsOldStore()) {
             return stores.next.ask(request);
         }
-        Map<String, LeaseRecord> records = new LinkedHashMap<>();
-        if (move.step() == MoveRecord.Step.SWITCHING) {
-            records.putAll(stores.next.ask(request));
-        }
+        return combined(move, ofOld, move.oldLeads() ? Map.of() : stores.next.ask(request));
+    }
+
+    private static Map<String, LeaseRecord> combined(
+            MoveRecord move, Map<String, LeaseRecord> ofOld, Map<String, LeaseRecord> ofNew) {
+        Map<String, LeaseRecord> records = new LinkedHashMap<>(ofNew);
         ofOld.forEach((key, old) -> {
-            LeaseRecord next = records.get(key);
+            LeaseRecord next = ofNew.get(key);
             records.put(key, next == null ? shown(move, old) : merged(move, old, next));
         });
+        if (!move.oldLeads()) {
+            records.replaceAll(
+                    (key, record) -> SeatKeys.isSize(key) && !isOpenInBoth(move, ofOld.get(key), ofNew.get(key))
+                            ? LeaseRecord.neverUsed(key)
+                            : record);
+        }
         return records;
+    }
+
+    /**
+     * Until the old store is closed, an overlooked instance takes and reads seats there alone, and the terms of the new store mean nothing to it. So any
+     * other block is shown as open, with the lowest term: whoever looks for holders reads its seats, and whoever sits down opens it in both stores.
+     */
+    private static boolean isOpenInBoth(MoveRecord move, @Nullable LeaseRecord old, @Nullable LeaseRecord next) {
+        return old != null && old.term() >= move.closingTerm() && next != null && SeatKeys.isOpen(next);
     }
 
     /** A record of the old store, with the lease id that its holder knows. */

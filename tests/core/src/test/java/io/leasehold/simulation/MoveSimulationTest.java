@@ -32,7 +32,8 @@ class MoveSimulationTest {
     @Tag("slow")
     void manyMovesBreakNoPromise() {
         assertThat(play(300, List.of(Builds.TODAY)).counts)
-                .containsKeys("aborts", "old stores gone", "moves back", "refusals of instances", "commands killed");
+                .containsKeys("aborts", "old stores gone", "moves back", "refusals of instances", "commands killed")
+                .containsKey("seats above the fourth during a switch");
     }
 
     @Test

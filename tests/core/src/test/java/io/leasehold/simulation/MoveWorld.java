@@ -3,6 +3,8 @@ package io.leasehold.simulation;
 import io.leasehold.FencingToken;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSpec;
+import io.leasehold.internal.SeatKeys;
+import io.leasehold.internal.move.MoveRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -85,6 +87,9 @@ final class MoveWorld {
             return;
         }
         first.count("grants of " + resource);
+        if (!SeatKeys.sizeKeysOf(lease.key()).isEmpty() && isSwitching()) {
+            first.count("seats above the fourth during a switch");
+        }
         holds.removeIf(hold -> hold.machine().isOff() || !hold.lease().isHeld());
         for (Hold hold : holds) {
             if (hold.lease().key().equals(lease.key())
@@ -97,6 +102,12 @@ final class MoveWorld {
         if (last != null && last.compareTo(lease.token()) >= 0) {
             first.fail(Check.TOKENS, "%s follows %s", lease, last);
         }
+    }
+
+    private boolean isSwitching() {
+        return Stream.of(first, second)
+                .flatMap(store -> MoveRecord.in(store.server.record(MoveRecord.KEY)).stream())
+                .anyMatch(move -> move.step() == MoveRecord.Step.SWITCHING);
     }
 
     /** Returns the first world, with the failures of all. */

@@ -139,7 +139,7 @@ class RecipeSimulationTest {
                 Check.UNNOTICED,
                 "internal/membership/SeatBlocks",
                 "if (found.filter(size -> size.term() > below).isPresent()) {",
-                "if (found.filter(size -> !isOpen(size) || size.term() > below).isPresent()) {"),
+                "if (found.filter(size -> !SeatKeys.isOpen(size) || size.term() > below).isPresent()) {"),
         ONE_PERMIT_TOO_MANY(
                 Recipe.PERMITS,
                 Check.TWO_HOLDERS,

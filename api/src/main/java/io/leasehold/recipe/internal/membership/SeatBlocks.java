@@ -30,8 +30,6 @@ final class SeatBlocks {
     static final int FIRST_SEATS = SeatKeys.FIRST_SEATS;
     static final int LAST = of(Seats.MOST - 1);
 
-    private static final String CLOSED_IN_TERM = "leasehold.closed";
-
     /** Another thread of this client holds the record for one request. */
     private static final Duration LOCAL_TURN = Duration.ofSeconds(2);
 
@@ -59,10 +57,6 @@ final class SeatBlocks {
         return keys.key(Part.SIZE, block);
     }
 
-    static boolean isOpen(LeaseRecord size) {
-        return !Long.toString(size.term()).equals(size.attributes().get(CLOSED_IN_TERM));
-    }
-
     /** The blocks in front come first, so none of them has a lower term than one further back. */
     void open(int block, long termOfSeat) throws InterruptedException {
         if (block == 0) {
@@ -72,7 +66,9 @@ final class SeatBlocks {
         // only a store that has lost data has a seat with a lower term than its closed block
         long below = Math.max(
                 termOfSeat,
-                found.filter(size -> !isOpen(size)).map(LeaseRecord::term).orElse(0L));
+                found.filter(size -> !SeatKeys.isOpen(size))
+                        .map(LeaseRecord::term)
+                        .orElse(0L));
         if (found.filter(size -> size.term() > below).isPresent()) {
             return;
         }
@@ -98,7 +94,7 @@ final class SeatBlocks {
      * @throws LeaseFencedException if somebody has sat down there since
      */
     void close(int block, long term) throws InterruptedException {
-        client.tryAcquire(keys.forPassing(Part.SIZE, block, Map.of(CLOSED_IN_TERM, Long.toString(term)))
+        client.tryAcquire(keys.forPassing(Part.SIZE, block, Map.of(SeatKeys.CLOSED_IN_TERM, Long.toString(term)))
                         .term(term))
                 .ifPresent(Lease::close);
     }

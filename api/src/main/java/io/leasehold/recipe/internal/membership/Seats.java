@@ -8,6 +8,7 @@ import io.leasehold.LeaseRecord;
 import io.leasehold.LeaseSpec;
 import io.leasehold.LeaseUnavailableException;
 import io.leasehold.internal.ConclusiveRead;
+import io.leasehold.internal.SeatKeys;
 import io.leasehold.recipe.RecipeKey;
 import io.leasehold.recipe.RecipeKey.Part;
 import io.leasehold.recipe.internal.Waits;
@@ -151,7 +152,7 @@ public final class Seats {
             found.putAll(client.inspectAll(sizeKeys(lastRead + 1, SeatBlocks.LAST)));
         }
         List<LeaseRecord> open = recordsOf(sizeKeys(1, SeatBlocks.LAST), found)
-                .filter(SeatBlocks::isOpen)
+                .filter(SeatKeys::isOpen)
                 .toList();
         List<LeaseRecord> seats = new ArrayList<>(recordsOf(front, found).toList());
         BatchReader back = new BatchReader(
