@@ -85,8 +85,7 @@ final class MoveOperator {
         }
         stray(moves.third, to);
         deploy(to);
-        strays.forEach(MoveApplication::stop);
-        strays.clear();
+        stopStrays();
         return !isGone;
     }
 
@@ -126,6 +125,11 @@ final class MoveOperator {
         }
     }
 
+    private void stopStrays() {
+        strays.forEach(MoveApplication::stop);
+        strays.clear();
+    }
+
     private boolean happens(String what, double probability) {
         boolean happens = chance.of(probability);
         if (happens) {
@@ -155,6 +159,9 @@ final class MoveOperator {
     private void reach(Predicate<Phase> isWanted, World from, World to, Command command) {
         for (int tries = 0; !isWanted.test(answer(from, to, command).orElseThrow()); tries++) {
             assertThat(tries).as("tries to reach a phase").isLessThan(MOST_TRIES);
+            if (tries == MOST_TRIES / 2) {
+                stopStrays(); // a switch rightly does not begin while one of them holds a key
+            }
             moves.time.pass(2);
         }
     }
