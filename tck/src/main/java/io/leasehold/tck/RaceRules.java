@@ -423,10 +423,14 @@ interface RaceRules {
     default void r9_5_aTimeoutIsHonoured(Kit kit, String key, KitClient holder, KitClient waiter) {
         Lease lease = holder.lease(key);
         Duration timeout = kit.ttl(0.6);
+        Duration least = timeout.minusMillis(kit.times(1, 100));
+        long start = kit.nanoTime();
         CompletableFuture<Lease> wait = waiter.leases().acquireAsync(waiter.spec(key), timeout);
-        kit.pass(timeout.minusMillis(kit.times(1, 100)));
-        assertFalse(wait.isDone(), "a wait before its timeout of " + timeout);
-        kit.await("the end of a wait whose timeout has passed", soon(kit), wait::isDone);
+        // noted when the wait ends, because this thread may wake up late
+        CompletableFuture<Duration> took = wait.handle((granted, error) -> kit.since(start));
+        kit.pass(least);
+        kit.await("the end of a wait whose timeout has passed", soon(kit), took::isDone);
+        assertThat(took.join()).as("a wait before its timeout of %s", timeout).isGreaterThan(least);
         assertThatThrownBy(wait::join, "what the caller is told at the timeout")
                 .hasCauseInstanceOf(LeaseHeldByOtherException.class);
         assertTrue(lease.isHeld(), "the holder's lease");
