@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.Lease;
 import io.leasehold.LeaseClient;
 import io.leasehold.LeaseHeldByOtherException;
+import io.leasehold.LeaseSpec;
 import io.leasehold.testing.FlakyProvider;
 import io.leasehold.testing.TestLeases;
 import jakarta.jms.MessageListener;
@@ -46,6 +47,7 @@ class ServicesOfListenersTest {
     private final Instance instance = Instance.of(client, Shop.class);
     private final Shop shop = instance.bean(Shop.class);
     private final DefaultMessageListenerContainer container = new DefaultMessageListenerContainer();
+    private volatile Thread listener;
 
     static class Shop {
         @Leased("k")
@@ -91,7 +93,10 @@ class ServicesOfListenersTest {
         container.setConnectionFactory(jms);
         container.setDestinationName("orders");
         container.setReceiveTimeout(20);
-        container.setMessageListener((MessageListener) message -> handling.run());
+        container.setMessageListener((MessageListener) message -> {
+            listener = Thread.currentThread();
+            handling.run();
+        });
         container.afterPropertiesSet();
         container.start();
         await().atMost(MAX_WAIT).until(container::isRegisteredWithDestination);
@@ -117,9 +122,11 @@ class ServicesOfListenersTest {
         });
     }
 
+    /** The record shows the waiter before its thread has the answer. */
     private void awaitWaiter() {
         await().atMost(MAX_WAIT)
                 .until(() -> !leases.client().inspect("k").orElseThrow().queue().isEmpty());
+        await().atMost(MAX_WAIT).until(() -> listener.getState() == Thread.State.WAITING);
     }
 
     static Stream<Named<Consumer<Shop>>> waiting() {
@@ -146,10 +153,11 @@ class ServicesOfListenersTest {
     @ParameterizedTest
     @MethodSource("waiting")
     void theWaitEndsAfterThirtySeconds(Consumer<Shop> call) throws Exception {
-        try (Lease busy = leases.another("other").acquire("k")) {
+        try (Lease busy = leases.another("other").acquire(LeaseSpec.of("k").ttl(Duration.ofMinutes(10)))) {
             FutureTask<?> handling = inListener(call);
             awaitWaiter();
-            leases.advance(Duration.ofSeconds(31));
+            // in one step, or a timer on the way lets the listener send a request that the clock overtakes
+            leases.pause(Duration.ofSeconds(31));
             assertRefused(handling);
         }
     }
